@@ -100,7 +100,7 @@ impl Dialogue {
                     let Some(report) = report else { bail!("the cluster has ended") };
                     self.report(report);
                 }
-                _ = ticks.tick(), if !self.monitor.is_ready() => self.monitor.pass_time(TICK),
+                _ = ticks.tick() => self.monitor.pass_time(TICK),
             }
         }
         Ok(self.flush()?)
@@ -177,5 +177,5 @@ fn spoken(line: &str) -> String {
 /// The weight of the events that may wait for a slow reader.
 const BACKLOG_MAX: u64 = 100_000;
 
-/// How often a waiting monitor learns the time.
+/// How often the monitor learns the time.
 const TICK: Duration = Duration::from_millis(100);

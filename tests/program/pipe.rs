@@ -66,6 +66,12 @@ fn the_piped_line_of_the_readme_works_and_is_the_advice_without_input() {
 }
 
 #[test]
+fn the_rates_of_metrics_count_idle_time() {
+    let text = printed(&Home::new().pipe("put x 1\nsleep 1500ms\nmetrics\n", "").success());
+    assert!(text.contains("s: 0.") && !text.contains("last 1s"), "{text}");
+}
+
+#[test]
 fn errors_name_their_lines_and_set_the_status() {
     let home = Home::new();
     home.pipe(b"\xef\xbb\xbfnonsense\r\n\xff\rcrash R4\nget x @R4\nput x 1\nsettle", "")

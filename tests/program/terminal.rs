@@ -161,7 +161,7 @@ fn every_screen_opens_and_the_palette_runs_commands() {
     terminal.keys("4");
     terminal.wait("commands led");
     terminal.keys("\t");
-    terminal.wait("sent PreAcceptReply");
+    terminal.wait("messages sent");
     terminal.keys("5");
     terminal.wait("hot");
     terminal.keys("6");

@@ -3,6 +3,7 @@
 pub mod answer;
 pub(crate) mod clock;
 pub(crate) mod command_name;
+pub(crate) mod counts;
 pub mod dependencies;
 pub(crate) mod guide;
 pub mod instance;

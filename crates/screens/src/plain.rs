@@ -147,8 +147,10 @@ impl PlainMonitor {
         self.check_turn();
     }
 
-    /// Lets time pass while the monitor is not [ready](Self::is_ready), so that no line waits for ever.
+    /// Lets time pass, so that no line waits for ever, and the metrics count idle time too.
     pub fn pass_time(&mut self, time: Duration) {
+        let hidden = self.app.hidden.iter_mut().map(|side| &mut side.context);
+        hidden.chain([&mut self.app.context]).for_each(|cx| cx.extend_charts_by(time));
         if !self.is_busy()
             && self.turn.pass(time)
             && let Some(open) = self.turn.describe_open(live_view(&self.app))

@@ -134,7 +134,7 @@ fn a_tour_needs_no_mouse_no_colour_no_unicode_and_only_80_columns() {
         ("2", "client"),
         ("3", "Execution order"),
         ("w", "path?"),
-        ("4", "commands led"),
+        ("4", "answers/s"),
         ("\t", "p99"),
         ("5", "+ Store"),
         ("6", "Targets"),

@@ -50,7 +50,11 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> Option<
     Some(question)
 }
 
-fn first_open(evidence: Evidence<'_>, at: ReplicaId, event: &Event) -> Option<InstanceId> {
+pub(super) fn first_open(
+    evidence: Evidence<'_>,
+    at: ReplicaId,
+    event: &Event,
+) -> Option<InstanceId> {
     let Event::HeldBack { behind, .. } = event else { return None };
     behind.iter().copied().find(|id| !evidence.is_executed(at, *id))
 }

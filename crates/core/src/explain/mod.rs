@@ -59,7 +59,7 @@ use crate::observe::view::View;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::id::{Ballot, InstanceId};
 
-pub use crate::explain::open::waits_for;
+pub use crate::explain::open::{Obstacle, waits_for};
 pub use crate::explain::sentence::sentence;
 pub use crate::explain::story::{Story, StoryLine};
 

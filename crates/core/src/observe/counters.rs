@@ -66,6 +66,7 @@ pub struct Counters {
     /// The time from proposal to commit at the leader, in microseconds.
     pub commit_latency: Histogram<u64>,
     /// The same for each [`Path`].
+    #[deprecated = "use `Series::at_site`"]
     pub commit_latency_by_path: [Histogram<u64>; Path::ALL.len()],
     /// The time from proposal to execution at the leader, in microseconds.
     pub execute_latency: Histogram<u64>,
@@ -80,6 +81,7 @@ pub struct Counters {
     pub asked: BTreeMap<ReplicaSet, u64>,
 }
 
+#[expect(deprecated, reason = "the released field keeps its value")]
 impl Default for Counters {
     fn default() -> Self {
         let histogram =
@@ -120,6 +122,7 @@ impl Default for Counters {
 
 impl Counters {
     /// Counts a step of the replica. `paused_at` is the latest time at which its clock stood still.
+    #[expect(deprecated, reason = "the released field keeps its value")]
     pub fn count(&mut self, step: &Step, paused_at: Option<Time>) {
         match &step.input {
             StepInput::Propose(commands) => {
@@ -227,6 +230,7 @@ impl Counters {
     }
 
     /// Adds another replica's counters.
+    #[expect(deprecated, reason = "the released field keeps its value")]
     pub fn add(&mut self, other: &Counters) {
         let add_all = |mine: &mut [u64], theirs: &[u64]| {
             mine.iter_mut().zip(theirs).for_each(|(mine, theirs)| *mine += theirs);
@@ -373,7 +377,7 @@ pub fn measured(took: Option<Duration>, now: Time, paused_at: Option<Time>) -> O
 
 /// Returns the commit latency of an answer at `now`, if the clock has run since its proposal. A read is
 /// answered some time after its commit.
-pub(super) fn commit_sample(reply: &Reply, now: Time, paused_at: Option<Time>) -> Option<Duration> {
+fn commit_sample(reply: &Reply, now: Time, paused_at: Option<Time>) -> Option<Duration> {
     measured(reply.execute_latency.max(reply.commit_latency), now, paused_at)?;
     reply.commit_latency.filter(|took| !took.is_zero())
 }

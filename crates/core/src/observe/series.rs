@@ -1,44 +1,54 @@
-//! The values of the charts that the counters do not have: those over time, and those for each instance.
-//! All its times are on the clock of the user.
+//! The one source of all rates and latencies that the monitor shows, as charts, tables or text.
+//! Its times are on the clock of the user, except for those of the sites.
 
+mod clients;
 mod marks;
+mod retired;
 mod tally;
 mod user_clock;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use crate::observe::cluster_event::{Effect, Step, StepInput};
-use crate::observe::counters::commit_sample;
 use crate::observe::load::LoadSettings;
 use crate::observe::log::{Entry, EntryId};
+use crate::observe::series::clients::{Call, Clients};
 use crate::observe::series::tally::three_digits;
 use crate::observe::series::user_clock::UserClock;
 use crate::observe::slow_motion::SlowMotion;
-use epaxos_protocol::event::{Cause, Event, Reply, StatusChange};
+use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::time::Time;
 
+pub use crate::observe::series::clients::LONG_WAIT;
 pub use crate::observe::series::marks::Mark;
-pub use crate::observe::series::tally::Tally;
+pub use crate::observe::series::retired::{MeanLatency, Second};
+pub use crate::observe::series::tally::{Stage, Tally};
 
 /// The values of the steps so far.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Series {
-    /// Each second of the [period](Self::period) in which a leader answered or executed a command.
+    /// Each second of the [period](Self::period) in which a command was committed, executed or answered.
+    #[deprecated = "use `tally`"]
     pub seconds: BTreeMap<u64, Second>,
     /// The number of instances for each number of commands.
+    #[deprecated = "use `total`"]
     pub batches: BTreeMap<u64, u64>,
     /// The number of commands that their leaders have committed on the fast path.
+    #[deprecated = "use `total`"]
     pub fast_commands: u64,
     /// The same for the slow path.
+    #[deprecated = "use `total`"]
     pub slow_commands: u64,
-    /// The number of answers without a commit latency, because the clocks stood still.
+    /// The number of commands without a commit latency, because the clocks stood still.
+    #[deprecated = "use `total`"]
     pub untimed: u64,
-    /// For each [`Path`], the number of answers with each commit latency, in microseconds to three digits.
+    /// For each [`Path`], the number of commands with each commit latency, in microseconds to three digits.
+    #[deprecated = "use `total`"]
     pub commits: [BTreeMap<u64, u64>; Path::ALL.len()],
     clock: UserClock,
     /// The number of steps so far.
@@ -46,6 +56,9 @@ pub struct Series {
     /// The recent seconds that have a step, or in which steps were skipped.
     tallies: BTreeMap<u64, Tally>,
     total: Tally,
+    /// See [`Self::at_site`].
+    sites: Box<[Tally; REPLICAS_MAX]>,
+    clients: Clients,
     first_commit: Option<Duration>,
     /// The number of commands that each replica has proposed in its instances.
     led: [u64; REPLICAS_MAX],
@@ -89,33 +102,8 @@ pub(crate) struct Change {
     load: Option<LoadSettings>,
     /// Whether the next step is the first one with the clock of its process.
     has_new_clock: bool,
-}
-
-/// What happened within one second.
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct Second {
-    /// The number of answers, with or without a latency.
-    pub answers: u32,
-    /// The commit latencies of the answers.
-    pub commit: MeanLatency,
-    /// The latencies of the executions at the leaders.
-    pub execute: MeanLatency,
-}
-
-/// The sum and the number of latencies.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct MeanLatency(Duration, u32);
-
-impl MeanLatency {
-    fn add(&mut self, latency: Duration) {
-        *self = Self(self.0.saturating_add(latency), self.1.saturating_add(1));
-    }
-
-    /// Returns the mean in microseconds, if there is a latency.
-    pub fn micros(self) -> Option<u64> {
-        self.0.checked_div(self.1)?.as_micros().try_into().ok()
-    }
+    /// The replica that has become unreachable, together with its clients.
+    lost: Option<ReplicaId>,
 }
 
 impl Series {
@@ -131,7 +119,7 @@ impl Series {
     /// so that the last commands stay in sight.
     pub fn last_second(&self) -> u64 {
         let present = self.present().as_secs();
-        if self.is_skipping {
+        if self.is_skipping || self.clients.oldest().is_some() {
             return present;
         }
         let changed = self.changes.last().and_then(|change| change.at).unwrap_or_default();
@@ -160,6 +148,12 @@ impl Series {
         &self.total
     }
 
+    /// Returns the commands that a replica has led in the whole run. To compare with the distances, their
+    /// latencies are on the clocks of the replicas, and rounded to milliseconds.
+    pub fn at_site(&self, leader: ReplicaId) -> &Tally {
+        &self.sites[leader.index()]
+    }
+
     /// Returns how many commands a replica has led, if that is known.
     pub fn led_by(&self, id: ReplicaId) -> Option<u64> {
         (!self.lacks_instances).then(|| self.led[id.index()])
@@ -180,12 +174,6 @@ impl Series {
         self.marks.iter().map(|(second, mark)| (*second, mark)).chain(unsettled)
     }
 
-    /// Returns the seconds of the last minute. They are those of the user, like the rate of a load.
-    pub fn period(&self) -> RangeInclusive<u64> {
-        let last = self.present().as_secs().max(10);
-        last.saturating_sub(PERIOD)..=last
-    }
-
     /// Whether the clocks of the replicas have fallen behind that of the user.
     pub fn was_slowed(&self) -> bool {
         self.clock.elapsed() > Duration::from_micros(self.clock.now().0)
@@ -197,6 +185,35 @@ impl Series {
         self.clock.wait(time);
         self.flag_partial_seconds();
         self.forget_old_seconds();
+    }
+}
+
+/// The clients of the run. Those of another implementation do not count as waiting.
+impl Series {
+    /// Returns the number of clients that wait for an answer, if that is known.
+    pub fn waiting(&self) -> Option<u64> {
+        let is_known = !self.is_skipping && self.clients.unseen.is_empty();
+        is_known.then_some(self.clients.by_age.len() as u64)
+    }
+
+    /// Returns how long the oldest client had waited at the end of a recent second, or has waited so far in
+    /// the present one. `None` if no client waited.
+    pub fn wait_after(&self, second: u64) -> Option<Duration> {
+        let next = self.tallies.range(second.saturating_add(1)..).next();
+        let arrival = next.map_or(self.clients.oldest(), |(_, tally)| tally.oldest_before)?;
+        let end = Duration::from_secs(second.saturating_add(1)).min(self.present());
+        u64::try_from(end.as_micros().cast_signed() - arrival).ok().map(Duration::from_micros)
+    }
+
+    /// Returns the recent long periods in which clients waited and none got an answer. The last one may still
+    /// go on.
+    pub fn stalls(&self) -> impl DoubleEndedIterator<Item = Range<Duration>> {
+        let open = self.clients.stall_until(self.present(), &self.clock);
+        self.clients.stalls.iter().cloned().chain(open.filter(|_| !self.is_skipping))
+    }
+
+    pub(crate) fn oldest_call(&self) -> Option<&Call> {
+        self.clients.by_age.first().map(|(_, call)| call).filter(|_| !self.is_skipping)
     }
 }
 
@@ -231,6 +248,13 @@ impl Series {
         }
     }
 
+    pub(super) fn set_reachable(&mut self, id: ReplicaId, is_reachable: bool) {
+        let marks = vec![Mark::of_reachability(id, is_reachable)];
+        let lost = (!is_reachable).then_some(id);
+        self.changes.push(Change { marks, lost, ..self.present_change() });
+        self.clients.lose(id, &self.clock);
+    }
+
     /// Says that the next step takes place at the present, whatever its time. It is the first one of
     /// another process, whose clock began at its own start.
     pub fn expect_new_clock(&mut self) {
@@ -244,6 +268,7 @@ impl Series {
             pace: self.changes.last().map_or_else(|| self.clock.pace(), |last| last.pace),
             load: self.load,
             has_new_clock: false,
+            lost: None,
         }
     }
 
@@ -278,6 +303,10 @@ impl Series {
                 self.paused_at = Some(self.clock.now());
             }
             change.marks.into_iter().for_each(|mark| self.mark(mark));
+            // A replay has only the change, and not its event.
+            if let Some(lost) = change.lost {
+                self.clients.lose(lost, &self.clock);
+            }
         }
         self.clock.follow(step, next);
     }
@@ -303,16 +332,29 @@ impl Series {
         if let Some(mark) = Mark::of_step(step) {
             self.mark(mark);
         }
+        // This also begins the tally of a new second, which needs the clients from before the step.
+        self.count(|tally| {
+            for effect in &step.effects {
+                if let Effect::Send(envelope) = effect {
+                    tally.sent[envelope.message.kind().index()] += 1;
+                }
+            }
+        });
+        // Skipped steps may have answers.
+        self.clients.quiet_since.take_if(|_| self.is_skipping);
+        self.add_input(entry);
         let mut messages = 0;
-        if matches!(step.input, StepInput::Show(_)) {
-            // Their commits may have been skipped.
-            messages = std::mem::take(&mut self.open).values().map(|open| open.messages).sum();
-        }
         for effect in &step.effects {
             match effect {
                 Effect::Event(event) => self.add_event(event, step),
                 Effect::Reply(reply) => {
-                    self.add_reply(reply, commit_sample(reply, step.now, paused_at));
+                    let measured = self.clients.answer(step, reply, &self.clock);
+                    self.reach(
+                        Stage::Answer,
+                        step.replica,
+                        1,
+                        measured.filter(|_| !entry.inferred),
+                    );
                 }
                 Effect::Send(envelope) => match self.open.get_mut(&envelope.message.instance()) {
                     Some(open) => open.messages += 1,
@@ -320,8 +362,37 @@ impl Series {
                 },
             }
         }
-        self.count(|tally| tally.messages += messages);
+        if messages > 0 {
+            self.count(|tally| tally.messages += messages);
+        }
         self.steps = entry.id + 1;
+    }
+
+    fn add_input(&mut self, Entry { step, inferred, .. }: &Entry) {
+        match &step.input {
+            // A proposal without effects was refused. Another implementation refuses without a step.
+            StepInput::Propose(commands) if !step.effects.is_empty() && !inferred => {
+                for command in commands {
+                    self.clients.arrive(step, command.request.clone(), step.now, &self.clock);
+                }
+            }
+            StepInput::Show(shown) => {
+                // Their commits may have been skipped.
+                let open = std::mem::take(&mut self.open);
+                let messages: u64 = open.values().map(|open| open.messages).sum();
+                self.count(|tally| tally.messages += messages);
+                self.clients.show(step, shown, &self.clock);
+            }
+            StepInput::Crash | StepInput::Panic(_) | StepInput::Wipe(_) | StepInput::Load(_) => {
+                self.fail_clients(step.replica);
+            }
+            _ => {}
+        }
+    }
+
+    fn fail_clients(&mut self, at: ReplicaId) {
+        let failures = self.clients.lose(at, &self.clock);
+        self.count(|tally| tally.failures += failures);
     }
 
     /// Adds the first commit of an instance, which belongs to the latest step.
@@ -334,65 +405,53 @@ impl Series {
             return;
         }
         self.first_commit.get_or_insert(self.clock.elapsed());
-        let latency = match proposal {
+        let leader = change.instance.replica;
+        let measured = match proposal {
             // The times of inferred steps are those of the network that relays their messages.
             _ if entry.inferred => None,
-            Some(open) if entry.step.replica == change.instance.replica => {
-                self.latency(entry.step.now.since(open.at_leader))
+            Some(open) if entry.step.replica == leader => {
+                Some(entry.step.now.since(open.at_leader))
             }
-            Some(open) => self.latency(self.clock.now().since(open.at)),
+            Some(open) => Some(self.clock.now().since(open.at)),
             None => None,
         };
-        self.count(|tally| tally.add_instance(commands, path, latency));
-    }
-
-    /// Converts a time that ends with the latest step. `None` if it includes a pause.
-    fn latency(&self, measured: Duration) -> Option<Duration> {
-        let has_run = self.paused_at.is_none_or(|paused| self.clock.now().since(paused) > measured);
-        has_run.then(|| self.clock.convert(measured))
-    }
-
-    /// Adds an answer, with its commit latency as the counters have it.
-    fn add_reply(&mut self, reply: &Reply, sample: Option<Duration>) {
-        let second = self.second();
-        second.answers = second.answers.saturating_add(1);
-        self.untimed += u64::from(reply.commit_latency.is_some() && sample.is_none());
-        if let Some((measured, path)) = sample.zip(reply.path) {
-            let latency = self.clock.convert(measured);
-            *self.commits[path as usize].entry(three_digits(latency)).or_default() += 1;
-            self.second().commit.add(latency);
-        }
+        self.reach(Stage::Commit(Some(path)), leader, commands, measured);
     }
 
     fn add_event(&mut self, event: &Event, step: &Step) {
         match event {
             Event::Proposed { instance, commands, .. } => {
-                *self.batches.entry(commands.len() as u64).or_default() += 1;
+                self.fill_batches(commands.len() as u64);
                 self.led[step.replica.index()] += commands.len() as u64;
                 self.open.insert(
                     *instance,
                     Proposal { at: self.clock.now(), at_leader: step.now, messages: 0 },
                 );
             }
-            Event::Status(change) if !matches!(change.cause, Cause::Committed { .. }) => {
-                let commands = change.payload.commands().len() as u64;
-                match change.path() {
-                    Some(Path::Fast) => self.fast_commands += commands,
-                    Some(Path::Slow) => self.slow_commands += commands,
-                    Some(Path::Recovery) | None => {}
-                }
-            }
             Event::Executed { results, .. } => {
                 for measured in results.iter().filter_map(|result| result.latency) {
-                    let Some(latency) = self.latency(measured) else { continue };
-                    self.count(|tally| tally.raise_slowest(latency));
-                    if !latency.is_zero() {
-                        self.second().execute.add(latency);
-                    }
+                    self.reach(Stage::Execution, step.replica, 1, Some(measured));
                 }
+            }
+            Event::Lagging { .. } | Event::Change(ChangeEvent::Removed(_)) => {
+                self.fail_clients(step.replica);
             }
             _ => {}
         }
+    }
+
+    /// Counts commands that reach a stage in the latest step, after this time on the replicas' clocks.
+    fn reach(&mut self, stage: Stage, leader: ReplicaId, count: u64, measured: Option<Duration>) {
+        // A time that includes a pause says nothing.
+        let has_run =
+            |time: &Duration| self.paused_at.is_none_or(|at| self.clock.now().since(at) > *time);
+        let measured = measured.filter(has_run);
+        let latency = measured.map(|time| three_digits(self.clock.convert(time).as_micros()));
+        self.count(|tally| tally.add_commands(stage, count, latency));
+        let rounded =
+            measured.and_then(|time| ((time.as_micros() + 500) / 1000 * 1000).try_into().ok());
+        self.sites[leader.index()].add_commands(stage, count, rounded);
+        self.fill_retired(stage, count, latency.filter(|latency| *latency > 0));
     }
 
     /// Changes the tally of the latest step's second, and that of the whole run.
@@ -402,10 +461,12 @@ impl Series {
     }
 
     fn tally_mut(&mut self, second: u64) -> &mut Tally {
-        if !self.tallies.contains_key(&second) {
+        if self.tallies.last_key_value().is_none_or(|(last, _)| *last < second) {
             self.forget_old_seconds();
         }
-        self.tallies.entry(second).or_insert_with(|| Tally::after(self.steps))
+        self.tallies
+            .entry(second)
+            .or_insert_with(|| Tally::after(self.steps, self.clients.oldest()))
     }
 
     /// While the monitor cannot see every commit, each second since the last known one may lack some.
@@ -421,15 +482,45 @@ impl Series {
         self.total.is_partial = true;
     }
 
-    fn second(&mut self) -> &mut Second {
-        self.seconds.entry(self.clock.elapsed().as_secs()).or_default()
-    }
-
     fn forget_old_seconds(&mut self) {
-        let present = self.present().as_secs();
-        forget_before(&mut self.seconds, present.saturating_sub(PERIOD));
+        self.forget_retired();
         let first = self.last_second().saturating_sub(Self::SECONDS_KEPT);
         forget_before(&mut self.tallies, first);
+    }
+}
+
+/// The released fields that the monitor does not read.
+#[expect(deprecated, reason = "they keep their values")]
+impl Series {
+    /// Returns the seconds of the last minute. They are those of the user, like the rate of a load.
+    #[deprecated = "use `present` or `last_second`"]
+    pub fn period(&self) -> RangeInclusive<u64> {
+        let last = self.present().as_secs().max(10);
+        last.saturating_sub(PERIOD)..=last
+    }
+
+    fn fill_batches(&mut self, commands: u64) {
+        *self.batches.entry(commands).or_default() += 1;
+    }
+
+    fn fill_retired(&mut self, stage: Stage, count: u64, latency: Option<u64>) {
+        [self.fast_commands, self.slow_commands, _] = self.total.commands;
+        let second = self.seconds.entry(self.clock.elapsed().as_secs()).or_default();
+        match (stage, latency) {
+            (Stage::Answer, _) => second.answers = second.answers.saturating_add(1),
+            (Stage::Execution, Some(latency)) => second.execute.add(latency, count),
+            (Stage::Commit(Some(path)), Some(latency)) => {
+                second.commit.add(latency, count);
+                *self.commits[path as usize].entry(latency).or_default() += count;
+            }
+            (Stage::Commit(_), _) => self.untimed += count,
+            (Stage::Execution, None) => {}
+        }
+    }
+
+    fn forget_retired(&mut self) {
+        let first = *self.period().start();
+        forget_before(&mut self.seconds, first);
     }
 }
 

@@ -132,7 +132,7 @@ impl View {
                 }
                 let is_reachable = self.replica(replica).unreachable.is_none();
                 if before.is_none() != is_reachable {
-                    self.series.change(vec![Mark::of_reachability(replica, is_reachable)]);
+                    self.series.set_reachable(replica, is_reachable);
                 }
                 self.record_skipping();
                 Vec::new()

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use self::builder::Builder;
 use crate::observe::links::LinkId;
+use crate::observe::series::Stage;
 use crate::observe::topology::{ClosedForm, Topology};
 use crate::observe::view::View;
 use crate::script::words::time_word;
@@ -120,12 +121,22 @@ fn complete(topology: Topology) -> Result<Topology, String> {
 /// Returns a table of the sites, in milliseconds: the median commit latency on each path with its
 /// closed form, and the round-trip times. The first line has the headings.
 pub fn table(view: &View) -> Vec<String> {
+    table_with(view, false)
+}
+
+/// Like [`table`], with the median time to the answer.
+pub fn table_with_answers(view: &View) -> Vec<String> {
+    table_with(view, true)
+}
+
+fn table_with(view: &View, has_answers: bool) -> Vec<String> {
     let Some(topology) = &view.conditions.topology else {
         return vec!["no topology is set".to_owned()];
     };
     let replicas = || ReplicaId::all(view.quorums().replicas());
     let width = topology.sites.iter().map(|site| site.chars().count()).fold(4, usize::max);
-    let mut heading = format!("ms {:width$}  fast  best  slow  best ", "site");
+    let answer = if has_answers { " answer" } else { "" };
+    let mut heading = format!("ms {:width$}  fast  best  slow  best{answer} ", "site");
     let column = width.min(COLUMN_MAX);
     for id in replicas() {
         let name = if width > column { &id.to_string() } else { topology.site(id) };
@@ -134,12 +145,16 @@ pub fn table(view: &View) -> Vec<String> {
     let rows = replicas().map(|id| {
         let ClosedForm { fast, slow } = topology.closed_form(id, view.quorums());
         let mut row = format!("{id} {:width$}", topology.site(id));
+        let median = |stage| {
+            millis(Duration::from_micros(
+                view.series.at_site(id).percentile(50, stage).unwrap_or(0),
+            ))
+        };
         for (path, best) in [(Path::Fast, fast), (Path::Slow, slow)] {
-            let latencies = &view.replica(id).counters.commit_latency_by_path[path as usize];
-            let median = latencies.median_equivalent(latencies.value_at_quantile(0.5));
-            let (median, best) = (millis(Duration::from_micros(median)), millis(best));
-            write!(row, " {median:>5} {best:>5}").expect("infallible");
+            let commit = median(Stage::Commit(Some(path)));
+            write!(row, " {commit:>5} {:>5}", millis(best)).expect("infallible");
         }
+        row.extend(has_answers.then(|| format!(" {:>6}", median(Stage::Answer))));
         row.push(' ');
         for to in replicas() {
             write!(row, " {:>column$}", millis(topology.round_trip(id, to))).expect("infallible");

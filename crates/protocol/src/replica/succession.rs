@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::command::{Command, StateMachine};
+use crate::command::{Command, RequestId, StateMachine};
 use crate::durable::Durable;
 use crate::epoch::{Epoch, Incarnation, Membership};
 use crate::event::HeldFor;
@@ -87,6 +87,13 @@ impl<M: StateMachine> Replica<M> {
     /// Returns the commands whose clients wait here.
     pub(crate) fn open_commands(&self) -> Vec<Command> {
         self.store.requests.open_images().into_iter().map(|open| open.command).collect()
+    }
+
+    /// Returns the requests that have no answer yet, each with the time of its arrival.
+    pub fn waiting(&self) -> impl Iterator<Item = (RequestId, Time)> + use<M> {
+        let open = self.store.requests.open_images().into_iter();
+        open.filter(|open| open.answered.is_none())
+            .map(|open| (open.command.request, open.proposed))
     }
 
     /// Treats the members as silent that have not started the epoch.

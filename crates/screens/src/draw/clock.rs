@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use ratatui::text::Line;
-
 use crate::context::Context;
 use crate::text;
 use epaxos_core::observe::cluster_event::StepInput;
@@ -41,17 +39,14 @@ pub fn slowdown(cx: &Context) -> Option<f64> {
     (factor > 1.0).then_some(factor)
 }
 
-/// Names the clock of the replicas' counters, if it has differed from that of the user.
-pub fn legend(cx: &Context) -> Line<'static> {
-    let speed = match slowdown(cx) {
-        Some(factor) => format!(", {factor}× slower"),
-        None if cx.view.series.was_slowed() => String::new(),
-        None => return Line::default(),
+/// Names the clock of the metrics, if those of the replicas have differed from it.
+pub fn remark(cx: &Context) -> Option<String> {
+    let theirs = match slowdown(cx) {
+        Some(factor) => format!("run {factor}× slower"),
+        None if cx.view.series.was_slowed() => "ran slower".to_owned(),
+        None => return None,
     };
-    Line::styled(
-        format!(" latencies: replicas' clocks{speed}; rates: your clock "),
-        cx.theme().text(),
-    )
+    Some(format!("times are on your clock; the replicas' clocks {theirs}"))
 }
 
 /// The most steps that are searched for a timer.

@@ -1,4 +1,4 @@
-//! The dashboard: the present figures, two charts on one time axis, and the work of each replica.
+//! The dashboard: what the clients experience now, two charts on one time axis, and the work of each replica.
 
 mod axis;
 mod commands;
@@ -13,10 +13,11 @@ use ratatui::layout::{Margin, Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 
-use crate::area::{SizeClass, inner, split, take_bottom, take_top};
+use crate::area::{SizeClass, split, take_top};
 use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
-use crate::draw::{draw_lines, framed, offers};
+use crate::draw::{draw_lines, offers};
+use crate::offer::Offer;
 use crate::pane::{Pane, Placement};
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
@@ -39,109 +40,65 @@ impl Pane for ChartsPane {
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
         let figures = Figures::of(cx);
-        let lines = figures.lines(place.area.width.saturating_sub(MARGINS), theme);
-        let areas = Areas::of(place.area, lines.len(), cx);
-        let lacks_sites = place.size == SizeClass::Compact && cx.view.conditions.topology.is_some();
-        let label = if lacks_sites { "sites, numbers" } else { "shows numbers" };
-        let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, label);
-        let mut heading = areas.commands_heading;
-        if areas.has_title {
-            framed(frame, place, theme, "Charts", &numbers.text());
-            offers::mark_in_title(frame, place.area, [numbers], cx);
-            divide(frame, areas.commands_heading, place, cx);
-        } else {
-            let block = Block::bordered().border_style(theme.border(place.framed));
-            frame.render_widget(block, place.area);
-            let offer = Line::styled(numbers.text(), theme.dim());
-            heading = caption(frame, heading, [offer.right_aligned()]);
-            offers::mark(frame, areas.commands_heading, [numbers], cx);
-        }
-        for (row, line) in areas.figures.rows().zip(lines) {
+        let lines = figures.lines(place.area.width.saturating_sub(MARGINS));
+        let (rows, areas) = layout(place.area, lines.len(), cx);
+        let [top, legend, commands, middle, latency, labels, heading, work, bottom] = areas;
+        frame.render_widget(Block::bordered().border_style(theme.border(place.framed)), place.area);
+        for (row, line) in top.rows().zip(lines) {
             caption(frame, row, [line]);
         }
-        caption(frame, heading, commands::headings(cx));
+        offers::mark(frame, top, figures.question().as_deref().map(Offer::line), cx);
 
-        let axis = TimeAxis::new(areas.commands, cx);
-        commands::render(frame, areas.commands, &axis, cx);
-        divide(frame, areas.latency_heading, place, cx);
-        let legends = latency::render(frame, areas.latency, &axis, cx);
-        let rest = caption(frame, areas.latency_heading, latency::headings(&figures, cx));
-        caption(frame, rest, legends.into_iter().map(Line::right_aligned));
-        axis.render(frame, areas.axis, cx);
+        let lacks_sites = place.size == SizeClass::Compact && cx.view.conditions.topology.is_some();
+        let label = if lacks_sites { "sites, numbers" } else { "numbers" };
+        let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, label);
+        let rest =
+            caption(frame, legend, [Line::styled(numbers.text(), theme.dim()).right_aligned()]);
+        offers::mark(frame, legend, [numbers], cx);
+        caption(frame, rest, commands::headings(figures.fast_share(), cx));
 
-        divide(frame, areas.work_heading, place, cx);
-        let title = if areas.has_title { areas.work_heading } else { areas.lower_edge };
-        let rest = caption(frame, title, work::titles(areas.has_title, cx));
-        let rest = if areas.has_title { areas.lower_edge } else { rest };
-        caption(frame, rest, figures::savings(cx).into_iter().map(Line::right_aligned));
-        work::render(frame, areas.work, areas.rows, cx);
+        let axis = TimeAxis::new(commands, cx);
+        commands::render(frame, commands, &axis, cx);
+        divide(frame, middle, place, cx);
+        let headings = latency::render(frame, latency, &axis, &figures, cx);
+        caption(frame, middle, headings);
+        axis.render(frame, labels, cx);
+
+        divide(frame, heading, place, cx);
+        let kinds = work::render(frame, work, rows, cx);
+        let rest = caption(frame, heading, [kinds.right_aligned()]);
+        caption(frame, rest, ["commands led", "led"].map(Line::from));
+        let period = Span::styled(format!(", {}", figures::whole_run(cx)), theme.dim());
+        let title = |words| Line::from(vec![Span::styled(words, theme.strong()), period.clone()]);
+        let rest = caption(frame, bottom, ["msgs sent/received", "sent/received"].map(title));
+        caption(frame, rest, figures::savings(cx).map(Line::right_aligned));
     }
 }
 
 /// Returns the number of steps up to the moment at a position in the charts of a pane.
 pub(crate) fn position_at(at: Position, pane: Rect, cx: &Context) -> Option<u64> {
-    let lines = Figures::of(cx).lines(pane.width.saturating_sub(MARGINS), cx.theme());
-    let areas = Areas::of(pane, lines.len(), cx);
-    if ![areas.commands, areas.latency, areas.axis].iter().any(|area| area.contains(at)) {
-        return None;
-    }
-    TimeAxis::new(areas.commands, cx).steps_at(at.x)
+    let lines = Figures::of(cx).lines(pane.width.saturating_sub(MARGINS));
+    let (_, [_, _, commands, _, latency, labels, ..]) = layout(pane, lines.len(), cx);
+    let is_hit = [commands, latency, labels].iter().any(|area| area.contains(at));
+    TimeAxis::new(commands, cx).steps_at(at.x).filter(|_| is_hit)
 }
 
-/// The parts of the pane, from its top.
-struct Areas {
-    /// Without titles, the figures and the heading of the table lie on the frame.
-    has_title: bool,
-    figures: Rect,
-    commands_heading: Rect,
-    commands: Rect,
-    latency_heading: Rect,
-    latency: Rect,
-    axis: Rect,
-    work_heading: Rect,
-    /// The table with its heading.
-    work: Rect,
-    rows: Rows,
-    lower_edge: Rect,
-}
-
-impl Areas {
-    fn of(pane: Rect, figure_lines: usize, cx: &Context) -> Self {
-        let mut edges = pane.inner(Margin::new(1, 0));
-        let mut rest = inner(pane);
-        let replicas = u16::try_from(cx.view.replicas.len()).unwrap_or(u16::MAX);
-        let second_line = u16::from(figure_lines > 1);
-        let chart_rows = rest.height.saturating_sub(FIXED_ROWS + second_line + replicas);
-        let has_title = chart_rows >= ROOMY;
-        let (rows, table_rows) = match chart_rows {
-            0..LEAST => (Rows::Sum, 1),
-            LEAST..AMPLE => (Rows::Replicas, replicas),
-            _ => (Rows::Both, replicas + 1),
-        };
-        let inside = take_top(&mut rest, u16::from(has_title) + second_line);
-        let figures = if has_title { inside } else { take_top(&mut edges, 1 + second_line) };
-        let work = take_bottom(&mut rest, table_rows + 1);
-        let work_heading =
-            if has_title { take_bottom(&mut rest, 1) } else { take_top(&mut { work }, 1) };
-        let axis = take_bottom(&mut rest, 1 + u16::from(chart_rows >= AMPLE));
-        let commands_heading = take_top(&mut rest, 1);
-        let latency_rows = (rest.height.saturating_sub(1) * 4 / 9).max(1);
-        let latency = take_bottom(&mut rest, latency_rows);
-        let latency_heading = take_bottom(&mut rest, 1);
-        Self {
-            has_title,
-            figures,
-            commands_heading,
-            commands: rest,
-            latency_heading,
-            latency,
-            axis,
-            work_heading,
-            work,
-            rows,
-            lower_edge: take_bottom(&mut edges, 1),
-        }
-    }
+/// Returns the rows of the table, and the parts of the pane from its upper edge to its lower one.
+fn layout(pane: Rect, figure_lines: usize, cx: &Context) -> (Rows, [Rect; 9]) {
+    let replicas = u16::try_from(cx.view.replicas.len()).unwrap_or(u16::MAX);
+    let (rows, table, labels) = match pane.height.saturating_sub(FIXED_ROWS + replicas) {
+        // The smallest terminal has room only for the sums.
+        0..LEAST => (Rows::Folded, 1 + u16::from(pane.height > FIXED_ROWS + LEAST), 1),
+        LEAST..AMPLE => (Rows::Replicas, replicas, 1),
+        _ => (Rows::Both, replicas + 1, 2),
+    };
+    // The charts give up the row for a second line, so that a stall does not move the table.
+    let top = 1 + u16::from(figure_lines > 1);
+    let charts = (pane.height + 2).saturating_sub(FIXED_ROWS + top + labels + table);
+    let latency = (charts * 4 / 9).max(1);
+    let heights = [top, 1, charts.saturating_sub(latency), 1, latency, labels, 1, table, 1];
+    let mut rest = pane.inner(Margin::new(1, 0));
+    (rows, heights.map(|height| take_top(&mut rest, height)))
 }
 
 /// Draws a line across the pane.
@@ -169,17 +126,14 @@ fn caption(frame: &mut Frame, row: Rect, forms: impl IntoIterator<Item = Line<'s
     rest
 }
 
-/// The rows of three headings and the axis.
-const FIXED_ROWS: u16 = 4;
+/// The rows of two edges, three headings and the axis.
+const FIXED_ROWS: u16 = 6;
 
-/// The rows that both charts keep, even if the table then has only its sums.
-const LEAST: u16 = 3;
+/// With fewer rows for both charts, the table is folded into its sums.
+const LEAST: u16 = 6;
 
-/// From this many, they spare one for the sums and one for the marks.
+/// With this many, the table also gets a row of sums, and the marks a row of their own.
 const AMPLE: u16 = 9;
-
-/// From this many, they also spare two for titles.
-const ROOMY: u16 = 13;
 
 /// The columns of the frame and the spaces around a caption.
 const MARGINS: u16 = 4;

@@ -1,4 +1,5 @@
-//! The sites of a topology: their commit latencies beside the closed form, and their distances.
+//! The sites of a topology: their commit latencies beside the closed form, the time to the answer,
+//! and their distances.
 
 use std::time::Duration;
 
@@ -11,10 +12,9 @@ use crate::context::{Context, faults};
 use crate::draw::{draw_lines, framed, plain};
 use crate::pane::{Pane, Placement};
 use crate::text;
-use epaxos_core::observe::count::counted;
 use epaxos_core::observe::topology::{ClosedForm, Topology};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::topology::table;
+use epaxos_core::script::topology::table_with_answers;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::round_trips::QuorumOrder;
@@ -36,13 +36,10 @@ impl Pane for SitesPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let (theme, order) = (cx.theme(), cx.view.config.options.quorum_order);
-        let measured = if cx.view.series.was_slowed() {
-            "on the replicas' clocks"
-        } else {
-            "of commands, and round trips"
-        };
+        let measured =
+            if cx.view.series.was_slowed() { " on the replicas' clocks" } else { ", round trips" };
         let remark = match cx.quiz() {
-            Quiz::Over => format!("median commit {measured}; {order} quorums"),
+            Quiz::Over => format!("median commit and answer{measured}; {order} quorums"),
             Quiz::Ahead | Quiz::Open => "round trips".to_owned(),
         };
         let rows = framed(frame, place, theme, "Sites", &remark);
@@ -66,13 +63,16 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
         let lines = distances(topology, view).into_iter().zip(styles);
         return lines.map(|(line, style)| Line::styled(line, style)).collect();
     }
-    let lines = table(view).into_iter().zip(styles).map(|(line, style)| Line::styled(line, style));
+    let lines = table_with_answers(view)
+        .into_iter()
+        .zip(styles)
+        .map(|(line, style)| Line::styled(line, style));
     let mut lines: Vec<_> = lines.collect();
     let Some(topology) = &view.conditions.topology else { return lines };
     let counts = view.ids().take(view.quorums().replicas()).map(|id| asked_far(view, topology, id));
     let counts: Vec<_> = counts.collect();
-    let cells = counts.iter().map(|(far, all)| format!("  {far} of {}", counted(*all, "instance")));
-    let cells: Vec<_> = std::iter::once("  asked far peers".to_owned()).chain(cells).collect();
+    let cells = counts.iter().map(|(far, all)| format!("  {far} of {all}"));
+    let cells: Vec<_> = std::iter::once("  asked far".to_owned()).chain(cells).collect();
     let fits = lines[0].width() + text::column(&cells, 0) <= columns;
     if fits && counts.iter().any(|(far, _)| *far > 0) {
         lines.iter_mut().zip(cells).for_each(|(line, cell)| line.push_span(cell));
@@ -125,8 +125,8 @@ fn reason(cx: &Context) -> Option<&'static str> {
     let is_above = |id: &ReplicaId| {
         let ClosedForm { fast, slow } = topology.closed_form(*id, view.quorums());
         [(Path::Fast, fast), (Path::Slow, slow)].into_iter().any(|(path, best)| {
-            let latencies = &view.replica(*id).counters.commit_latency_by_path[path as usize];
-            Duration::from_micros(latencies.value_at_quantile(0.5)) > best.mul_f64(TOLERANCE)
+            let median = view.series.at_site(*id).latency(50, Some(path));
+            median.map(Duration::from_micros) > Some(best.mul_f64(TOLERANCE))
         })
     };
     let above: Vec<_> = view.ids().take(view.quorums().replicas()).filter(is_above).collect();

@@ -21,7 +21,7 @@ fn charts_need_neither_colour_nor_unicode() {
         (1..4).for_each(|second| user.tick(second));
         let text = user.text();
         assert!(text.is_ascii(), "{text}");
-        for part in ["commands per second", "100% fast", "# fast", "###"] {
+        for part in ["* answers", "# fast", "100%", "###"] {
             assert!(text.contains(part), "{part}\n{text}");
         }
     }
@@ -58,15 +58,23 @@ fn the_numbers_of_a_batch_name_their_units() {
     user.press("Tab f");
     let text = words(&user).replace(" │ │", "\n");
     for part in [
-        "of instances: 1 fast 0 slow",
-        "commit latency 3 commands 2.0ms",
-        "commands sum R0 R1 R2 R3 R4\nproposals 3 3 0",
-        "instances led sum R0 R1 R2 R3 R4\nfasts 1 1 0",
+        "answer latency 3 commands 2.0ms",
+        "fast path 3 commands 2.0ms",
+        "requests all R0 R1 R2 R3 R4\n proposals 3 3 0",
+        "instances led all R0 R1 R2 R3 R4\n fasts 1 1 0",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }
+    for zero in ["slow", "Accept ", "blips", "ignored"] {
+        assert!(!text.contains(&format!("\n {zero}")), "{zero}\n{text}");
+    }
+    let own = &mut user.app.context.view.replicas[0].counters;
+    [own.repeated, own.slows, own.graph_edges, own.blips, own.noops, own.truncated] = [1; 6];
+    [own.snapshots_installed, own.recoveries, own.timers] = [1; 3];
+    [own.dropped, own.duplicated, own.lost, own.skipped] = [1; 4];
+    let text = words(&user).replace(" │ │", "\n");
     for (name, _) in user.view().total().plain() {
-        assert!(text.contains(&format!("\n{name} ")), "{name} has no unit\n{text}");
+        assert!(text.contains(&format!("\n {name} ")), "{name} has no unit\n{text}");
     }
 }
 

@@ -2,7 +2,9 @@
 
 mod reading;
 mod recount;
+mod stalls;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use epaxos_core::control::request::Report;
@@ -51,17 +53,18 @@ fn one_command_shows_its_messages_and_its_latency_and_fills_no_chart() {
     for size in [SMALL, LARGE, HUGE] {
         let mut user = after(ClusterConfig::new(5), &["delay 1ms", "put x 1", "settle"], size);
         user.tick(0);
-        assert_shows(&user, &["last 1s: 1.0 commands/s 100% fast", "p50 2.0ms p99 2.0ms 8.0 m"]);
+        assert_shows(&user, &["1.0 answers/s 0 waiting p50 2.0ms p99 2.0ms 8.0 m", " 100% "]);
         user.tick(600);
         assert_shows(
             &user,
-            &["last 10s: 0", "whole run: 100% fast", "p99 2.0ms 8.0 m", "30s idle"],
+            &[" 0 answers/s", "whole run: p50 2.0ms p99 2.0ms 8.0 m", " 100% ", "30s idle"],
         );
         assert_shows(&user, &["R0 1 ■ 2/0 0/2 4/0 6/2", "R1 0 0/1 1/0 0/1 1/2"]);
         assert!(!user.text().contains(" Accept"), "{}", user.text());
         let dashboard = Dashboard::of(&user);
         for chart in [&dashboard.commands, &dashboard.latency] {
-            let height = chart.eighths(0).len();
+            // The dot covers a part of the first column.
+            let height = chart.eighths(1).len();
             assert!(height > 0 && height <= chart.full() / 2, "{}", user.text());
         }
     }
@@ -78,12 +81,12 @@ fn the_messages_per_command_show_what_thriftiness_and_batches_save() {
         config.options.thrifty = thrifty;
         let user = after(config, &load, LARGE);
         assert!(!user.view().in_flight.is_empty());
-        let claim = format!("takes {used} messages, not {other}; batching: 1.0 commands");
+        let claim = format!("at best {used} messages, not {other}; 1.0 commands/batch");
         assert_shows(&user, &[&format!(" {used}.0 messages per command"), &claim]);
     }
     let batch = ["batch 'put a 1' 'put b 1' 'put c 1' 'put d 1'", "settle"];
     let user = after(ClusterConfig::new(5), &batch, SMALL);
-    assert_shows(&user, &[" 2.0 msgs/command", "4.0 cmds/batch", "R0 4 "]);
+    assert_shows(&user, &[" 2.0 messages per command", "4.0 cmds/batch", "R0 4 "]);
 }
 
 #[test]
@@ -95,7 +98,16 @@ fn every_size_has_the_figures_the_marks_and_each_replica() {
         for (width, height) in [SMALL, LARGE, HUGE] {
             user.resize(width, height);
             assert_shows(&user, &["p99", "▲ crash R1", "▲ restart R1", "PreAccept", "Commit"]);
-            assert_shows(&user, &["sent/received", "thrifty", &format!("│ R{} ", replicas - 1)]);
+            assert_shows(&user, &["sent/received", "thrifty", &format!(" R{} ", replicas - 1)]);
+            let Dashboard { commands, latency, table, .. } = Dashboard::of(&user);
+            assert!(commands.full() >= 4 * 8 && latency.full() >= 3 * 8, "{}", user.text());
+            let headings: Vec<_> =
+                table[0].split_whitespace().filter(|word| word.len() > 4).collect();
+            assert_eq!(
+                headings.iter().collect::<BTreeSet<_>>().len(),
+                headings.len(),
+                "{headings:?}"
+            );
         }
     }
 }
@@ -120,7 +132,14 @@ fn a_rare_path_has_a_bar_with_colours_and_without() {
     assert_shows(&user, &["s slow", "0 sss "]);
     user.app.context.settings.theme = Theme::Dark;
     user.app.context.settings.ascii = true;
-    assert_shows(&user, &["# fast s slow", "0 sss "]);
+    assert_shows(&user, &["# fast 99% s slow", "0 sss "]);
+}
+
+#[test]
+fn no_dot_hides_the_path_of_a_single_command() {
+    let user =
+        after(ClusterConfig::new(5), &["delay 1ms", "sleep 50s", "put x 1", "settle"], SMALL);
+    assert_eq!(Dashboard::of(&user).commands.paths(50), [8, 0, 0], "{}", user.text());
 }
 
 #[test]
@@ -201,7 +220,7 @@ fn skipped_seconds_are_unknown_and_cannot_be_visited() {
     user.cluster.run(&["sleep 2s", "put x 2", "settle"]);
     let reports = user.cluster.take_reports();
     user.send(ScreenEvent::Reports(reports));
-    assert_shows(&user, &["? commands/s", "? msgs/command", "0 ????????? ", "seen steps"]);
+    assert_shows(&user, &["? answers/s ? waiting", "? msgs/command", "0 ????????? ", "seen steps"]);
     let (x, y) = user.find("?????????").unwrap();
     user.click(x + 8, y);
     assert_shows(&user, &["the replay ends before that moment: the monitor skipped"]);
@@ -256,9 +275,13 @@ fn the_smallest_terminal_keeps_the_figures_and_both_charts() {
     let mut user = after(ClusterConfig::new(5), &["delay 1ms", "put x 1", "settle"], (60, 16));
     for second in [0, 20] {
         user.tick(second);
-        assert_shows(&user, &["100% fast", "8.0 msgs/cmd", "all 1 2/2 2/2 4/4"]);
+        assert_shows(&user, &["p99 2.0ms", "fast 100%", "8.0 msgs/cmd", "all 1 2/2 2/2 4/4"]);
         let Dashboard { commands, latency, .. } = Dashboard::of(&user);
-        assert!(!commands.eighths(0).is_empty() && !latency.eighths(0).is_empty());
+        assert!(
+            !commands.eighths(1).is_empty() && !latency.eighths(1).is_empty(),
+            "{}",
+            user.text()
+        );
     }
 }
 
@@ -275,7 +298,7 @@ fn messages_that_show_no_instance_give_no_zeros() {
         }
         assert_shows(
             &user,
-            &["? commands/s ? fast p50 ? p99 ? ? msgs", "0 ??? ", "R0 ? 2/0 0/2 4/0"],
+            &["? answers/s ? waiting p50 ? p99 ? ? m", "0 ??? ", "R0 ? 2/0 0/2 4/0"],
         );
     }
 }
@@ -290,7 +313,7 @@ fn an_absurd_speed_from_another_process_overflows_nothing() {
     for entry in cluster.view().log.iter() {
         report(&mut user, ClusterEvent::Step(entry.step.clone()));
     }
-    assert_shows(&user, &["100% fast", "8.0 m"]);
+    assert_shows(&user, &["fast path 100%", "8.0 m"]);
 }
 
 #[test]

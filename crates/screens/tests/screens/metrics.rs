@@ -19,7 +19,8 @@ const ROOMY: (u16, u16) = (150, 60);
 /// Returns the numbers in the row of the table that begins with this name.
 pub fn numbers(user: &User, name: &str) -> Vec<u64> {
     let text = user.text();
-    let row = text.lines().find_map(|line| line.trim_start_matches(['│', '┃']).strip_prefix(name));
+    let row =
+        text.lines().find_map(|line| line.trim_start_matches(['│', '┃', ' ']).strip_prefix(name));
     row.unwrap_or_default().split_whitespace().filter_map(|word| word.parse().ok()).collect()
 }
 
@@ -30,15 +31,13 @@ fn commands_that_were_open_during_a_pause_are_left_out_everywhere() {
     let mut user = User::with(cluster, ROOMY);
     user.press("4");
     assert!(user.view().total().slows > 0);
-    assert_shows(
-        &user,
-        &["11.0 commands/s", "p99 2.0ms", "latency fast 2.0ms (last 1s)", "peak 2.0ms"],
-    );
+    assert_shows(&user, &["11.0 answers/s", "p99 2.0ms", "peak 2.0ms ■ commit p50 fast 2.0ms ─"]);
     user.press("Tab f");
-    assert_eq!((numbers(&user, "commit latency")[0], numbers(&user, "untimed")[0]), (1, 10));
+    assert_eq!((numbers(&user, "commit latency")[0], numbers(&user, "untimed")[0]), (11, 10));
 }
 
 #[test]
+#[expect(deprecated, reason = "the released field keeps its value")]
 fn a_read_that_was_committed_during_a_pause_has_no_latency() {
     let mut cluster = ScriptedCluster::slow(Duration::from_millis(1));
     cluster.run(&["hold kind=Commit", "put x 1 @R1", "sleep 10ms", "get x @R2", "sleep 1ms"]);
@@ -63,11 +62,11 @@ fn traced(view: &View) -> Traced {
     let mut committed = BTreeSet::new();
     for effect in view.log.iter().flat_map(|entry| &entry.step.effects) {
         let name = match (effect, effect.event()) {
-            (Effect::Send(_), _) => "sent in total",
+            (Effect::Send(_), _) => "total",
             (_, Some(Event::Recovering { .. })) => "recoveries",
             (_, Some(Event::TimerFired(_))) => "timers",
-            (Effect::Reply(reply), _) => {
-                traced.answers += u64::from(reply.commit_latency.is_some());
+            (Effect::Reply(_), _) => {
+                traced.answers += 1;
                 continue;
             }
             (_, Some(Event::Status(change))) if change.to.is_committed() => {
@@ -106,13 +105,17 @@ fn check(run: &mut RandomRun) -> Traced {
     {
         assert_eq!(text.contains(path), commands > 0, "{path}: {run}");
     }
-    run.user.resize(70, 140);
+    run.user.resize(90, 140);
     run.user.focus(PaneId::Metrics);
     let first = |name| numbers(&run.user, name).first().copied().unwrap_or(0);
-    assert_eq!(first("commit latency") + first("untimed"), traced.answers, "{run}");
-    let mut paths = numbers(&run.user, "fast path");
-    paths.resize(3, 0);
-    assert_eq!(paths, traced.instances, "{run}");
+    assert_eq!(first("answer latency"), traced.answers, "{run}");
+    assert_eq!(first("commit latency"), traced.commands.iter().sum::<u64>(), "{run}");
+    assert_eq!(["fast path", "slow path", "recovered"].map(first), traced.commands, "{run}");
+    assert_eq!(
+        [first("fasts"), first("slows"), run.user.view().recovered],
+        traced.instances,
+        "{run}"
+    );
     for (name, count) in &traced.counters {
         assert_eq!(first(name), *count, "{name}: {run}");
     }

@@ -179,7 +179,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "pane" => after.focused() != before.focused(),
         "full" => after.app.screens.zoomed,
         "observer" => new.selection.observer != old.selection.observer,
-        "shows numbers" => after.rows_of(PaneId::Metrics).is_some(),
+        "numbers" => after.rows_of(PaneId::Metrics).is_some(),
         "sites, numbers" => after.rows_of(PaneId::Sites).is_some(),
         "follow" => text.matches("view held").count() < before.text().matches("view held").count(),
         "trace" => after.app.screens.zoomed && after.focused() == PaneId::Trace,
@@ -295,9 +295,9 @@ fn only_a_choice_answers_a_question() {
 fn a_hint_names_the_key_that_works_now() {
     let mut user = User::new(LARGE);
     user.press("4");
-    assert!(user.text().contains("─ Tab shows numbers"), "{}", user.text());
+    assert!(user.text().contains("  Tab numbers"), "{}", user.text());
     user.press(":");
-    assert!(user.text().contains("─ Esc Tab shows numbers"), "{}", user.text());
+    assert!(user.text().contains("  Esc Tab numbers"), "{}", user.text());
 }
 
 #[test]

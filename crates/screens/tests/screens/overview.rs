@@ -177,7 +177,7 @@ fn the_counters_have_only_kinds_that_occurred() {
     assert_eq!(words(&user)[..3], full);
     assert_eq!(
         words(&User::conflict(SMALL)),
-        ["PreAccept/Reply 6/6", "Accept/Reply 4/4", "Commit 12"]
+        ["PreAccept+Reply 6+6 ▄", "Accept+Reply 4+4 ▃", "Commit 12 ▇"]
     );
 }
 

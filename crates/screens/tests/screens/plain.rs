@@ -142,7 +142,8 @@ fn the_views_show_a_cycle_in_the_present_and_its_beginning_in_the_past() {
     );
     let log = "2 instances\n  R0.0 put x 1: executed\n  R4.0 put x 2: executed";
     assert_eq!(user.enter("logs").matches(log).count(), 5);
-    assert!(user.enter("metrics").contains("0 fast  2 slow"));
+    let metrics = user.enter("metrics");
+    assert!(metrics.contains(" 0% fast path") && metrics.contains("slow path          2 commands"));
     user.enter("goto #0");
     assert!(user.enter("logs").contains("R0.0 put x 1: pre-accepted\nLog of R1: 0 instances"));
     assert!(user.enter("trace").ends_with("#0 R0 → R2 PreAccept R0.0 seq=1 deps={} [R0-1]"));
@@ -154,13 +155,55 @@ fn metrics_has_the_figures_of_the_dashboard() {
     user.enter("delay 1ms; batch 'put x 1' 'put y 1'; settle");
     let text = user.enter("metrics");
     for part in [
-        "2.0 commands/s   100% fast path   commit p50 2.0ms   p99 2.0ms   4.0 messages per command",
-        "commit p50 by path:  fast 2.0ms (last 1s)",
+        "last 1s: 2.0 answers/s   0 waiting   p50 2.0ms  p99 2.0ms   4.0 messages per command",
+        "last 1s: 2.0 commits/s   100% fast path   commit p50:  fast 2.0ms",
         "takes 8 messages, not 12; batching: 2.0 commands per instance",
-        "  led                   2    2    0",
+        "  led                     2    2    0",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }
+}
+
+#[test]
+fn metrics_counts_idle_time() {
+    let mut user = pipe();
+    user.enter("delay 1ms; put x 1; put x 2");
+    user.monitor.pass_time(Duration::from_secs(13));
+    assert!(user.enter("metrics").starts_with("last 10s: 0 answers/s"));
+    // A branch has only the time of its commands.
+    assert!(user.enter("back; put x 3; metrics").contains("last 1s: 3.0 answers/s"));
+    assert!(user.enter("sleep 13s; metrics").contains("last 10s: 0 answers/s"));
+}
+
+#[test]
+fn metrics_counts_a_commit_before_its_answer() {
+    let mut user = pipe();
+    user.enter("delay 1ms; hold kind=Commit; put x 1 @R1; put x 2; put x 3");
+    let text = user.enter("metrics").split_whitespace().collect::<Vec<_>>().join(" ");
+    for part in ["2 waiting up to", "answer latency 1 command", "commit latency 3 commands"] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    assert!(text.contains("slows 2 ") && text.contains("slow path 2 commands"), "{text}");
+}
+
+#[test]
+fn metrics_has_one_clock_in_slow_motion_and_names_it() {
+    let text = pipe().enter("slow; put x 1; metrics");
+    assert!(
+        text.contains("p50 800ms") && text.contains(" 800.0ms") && !text.contains("200"),
+        "{text}"
+    );
+    assert!(text.contains("times are on your clock; the replicas' clocks run 4× slower"), "{text}");
+}
+
+#[test]
+fn metrics_has_the_time_to_the_answer_of_each_site() {
+    let text = pipe().enter("topology revisited-5; put x 1 @R1; metrics");
+    assert!(
+        text.contains("slow  best answer")
+            && text.contains("R1 CA      98    64     -   128     98 "),
+        "{text}"
+    );
 }
 
 #[test]

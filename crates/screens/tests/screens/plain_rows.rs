@@ -108,7 +108,7 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     ("learn five", "answer-e", "", "Wrong. Any."),
     (WRITTEN, "screen trace", "", "#4 R0 reply script#1: ok"),
     (WRITTEN, "show-graph", "", "R0.0 put x 1: executed, seq=1 deps={}"),
-    (WRITTEN, "show-metrics", "", "Commit                4    4    0"),
+    (WRITTEN, "show-metrics", "", "Commit                  4    4    0"),
     (WRITTEN, "token", "", "epaxos:"),
     ("", "help", "", "logs, graph and trace"),
     (PAUSED, "quit", "", "no answer to put x 1"),

@@ -196,14 +196,15 @@ impl Session {
     /// The title has the total, and the rows add up to it.
     fn has_all_messages(&self, rows: &[String]) -> bool {
         let sent: u64 = self.viewer.user.view().total().sends.iter().sum();
-        let words = rows[1..rows.len() - 1].iter().flat_map(|row| row.split([' ', '/', '│']));
+        let words = rows[1..rows.len() - 1].iter().flat_map(|row| row.split([' ', '│']));
+        // `+2 more` counts kinds, and `4+3` messages.
+        let words = words.filter(|word| !word.starts_with('+')).flat_map(|word| word.split('+'));
         // A count such as `1k` stands for a range.
         let range = |word: &str| match word.strip_suffix('k') {
             Some(thousands) => thousands.parse::<u64>().ok().map(|count| (count * 1_000, 999)),
             None => word.parse::<u64>().ok().map(|count| (count, 0)),
         };
-        let counts: Vec<_> =
-            words.filter(|word| !word.starts_with('+')).filter_map(range).collect();
+        let counts: Vec<_> = words.filter_map(range).collect();
         let least: u64 = counts.iter().map(|(count, _)| count).sum();
         let slack: u64 = counts.iter().map(|(_, slack)| slack).sum();
         rows[0].contains(&format!(" {sent} sent "))

@@ -104,13 +104,15 @@ fn decisions_while_paused_have_no_latency() {
         let row = screen.lines().find(|line| line.contains(name)).expect(name).to_owned();
         row.split_whitespace().take(5).collect::<Vec<_>>().join(" ")
     };
-    assert_eq!(row(&user, "commit latency"), "│commit latency 0 commands -");
-    assert_eq!(row(&user, "execute latency"), "│execute latency 0 commands -");
+    assert_eq!(row(&user, "commit latency"), "│commit latency 3 commands -");
+    assert_eq!(row(&user, "answer latency"), "│answer latency 3 commands -");
+    assert_eq!(row(&user, "execute latency"), "│execute latency 3 commands -");
     let mut cluster = ScriptedCluster::slow(Duration::from_millis(2));
     cluster.run(&["put x 1", "settle", "pause", "put x 2", "step all", "run"]);
     let mut user = User::with(cluster, (120, 40));
     user.press("4 Tab f");
-    assert_eq!(row(&user, "commit latency"), "│commit latency 1 command 4.0ms");
+    assert_eq!(row(&user, "commit latency"), "│commit latency 2 commands 4.0ms");
+    assert_eq!(row(&user, "untimed"), "│untimed 1 commit open in");
 }
 
 #[test]

@@ -18,7 +18,7 @@ use epaxos_protocol::rules::Rules;
 
 /// A simulated cluster and the script session that controls it.
 pub struct ScriptedCluster {
-    simulated: SimulatedCluster,
+    pub simulated: SimulatedCluster,
     session: Session,
     /// Whether the messages that a request of the monitor causes are delivered before its output.
     pub settles: bool,

@@ -23,7 +23,7 @@ fn the_screens_show_sites_latencies_and_the_scale_of_time() {
         let mut user = User::with(cluster, size);
         show_sites(&mut user);
         // In ring order, California waits for Japan, although Virginia is nearer.
-        let row = "R1 CA      98    64     -   128    64    -   26   98  137";
+        let row = "R1 CA      98    64     -   128     98    64    -   26   98  137";
         assert!(user.find(row).is_some(), "{}", user.text());
 
         user.press("2 Tab Tab Tab");
@@ -54,9 +54,9 @@ fn a_median_above_the_best_has_a_reason() {
         // Only the first instance of each leader goes to all peers.
         let first = screen(QuorumOrder::Nearest, &["burst 20"], size);
         assert!(first.contains("in ring order until they have measured their peers"), "{first}");
-        assert!(first.contains("3 of 4 instances"), "{first}");
+        assert!(first.contains("  3 of 4 "), "{first}");
         let later = screen(QuorumOrder::Nearest, &["burst 20", "settle", "burst 40"], size);
-        assert!(!later.contains("above best") && later.contains("3 of 12 instances"), "{later}");
+        assert!(!later.contains("above best") && later.contains("  3 of 12 "), "{later}");
         let ring = screen(QuorumOrder::Ring, &["burst 20"], size);
         assert!(ring.contains("try --quorum nearest"), "{ring}");
         let delayed = screen(QuorumOrder::Nearest, &["delay 50ms", "put x 1"], size);

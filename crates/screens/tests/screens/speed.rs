@@ -38,19 +38,20 @@ fn the_keys_change_the_speed_that_the_header_shows() {
 }
 
 #[test]
+#[expect(deprecated, reason = "the released field keeps its values")]
 fn the_charts_show_what_the_slow_path_costs() {
     let mut viewer = Viewer::new(5, (150, 60), &["slow", "load 3/s conflict=80", "screen metrics"]);
     viewer.watch(20);
-    assert_shows(&viewer.user, &["latency fast 800ms slow 1.6s (last 10s)"]);
+    assert_shows(&viewer.user, &["last 10s: ", "commit p50 fast 800ms slow 1.6s"]);
     let seconds = &viewer.user.view().series.seconds;
     let answers: u32 = seconds.values().map(|it| it.answers).sum();
     assert!((40..80).contains(&answers) && seconds.keys().next_back() >= Some(&18), "{seconds:?}");
     let [_, top] = Dashboard::of(&viewer.user).commands.ends().unwrap();
     assert!(top < 10.0, "{}", viewer.user.text());
     viewer.enter("next-pane");
-    viewer.watch_for("latencies: replicas' clocks, 4× slower; rates: your clock", 0);
+    viewer.watch_for("times are on your clock; the replicas' clocks run 4× slower", 0);
     let rows = viewer.user.rows_of(PaneId::Metrics).unwrap();
-    for (path, time) in [("  fast path", " 200."), ("  slow path", " 400.")] {
+    for (path, time) in [("  fast path", " 800."), ("  slow path", " 1.6s")] {
         assert!(rows.iter().any(|row| row.starts_with(path) && row.contains(time)), "{rows:#?}");
     }
 }
@@ -105,6 +106,7 @@ fn long_the_demo_shows_the_cluster_and_a_story_at_every_size() {
 }
 
 #[test]
+#[expect(deprecated, reason = "the released items keep their values")]
 fn the_time_axis_ends_at_the_present_whatever_the_speed_was() {
     let mut viewer = Viewer::new(5, (150, 60), &["put x 1", "screen metrics"]);
     let end = |viewer: &Viewer| *viewer.user.view().series.period().end();
@@ -122,7 +124,7 @@ fn the_time_axis_ends_at_the_present_whatever_the_speed_was() {
     viewer.watch_for(&format!(" {}s ", end(&viewer)), 0);
     viewer.watch(50);
     assert!(viewer.user.view().series.seconds.is_empty());
-    assert_shows(&viewer.user, &["last 10s: 0 commands/s", "s idle"]);
+    assert_shows(&viewer.user, &["last 10s: 0 answers/s", "s idle"]);
 }
 
 #[test]

@@ -111,14 +111,14 @@ fn the_counts_of_a_recovery_omit_nothing() {
     viewer.watch_for("after a recovery", 10);
     let text = viewer.user.text();
     assert!(text.contains("fast 1 slow 0 recovered 1") && text.contains(" 34 sent "), "{text}");
-    let counters = ["Accept/Reply 4/3", "Commit 8", "Recover/Reply 4/3", "Validate +1 more 12"];
+    let counters = ["Accept+Reply 4+3", "Commit 8", "Recover+Reply 4+3", "Validate +1 more 12"];
     assert_eq!(rows(&viewer, PaneId::Counters), counters);
 
     viewer.watch(2);
     viewer.enter("put x 3 @R2");
     let counters = rows(&viewer, PaneId::Counters);
     assert!(
-        counters[0].starts_with("PreAccept/Reply") && counters[3].starts_with("Recover +1 more")
+        counters[0].starts_with("PreAccept+Reply") && counters[3].starts_with("Recover +1 more")
     );
     viewer.enter("messages");
     assert_eq!(

@@ -1,10 +1,37 @@
 //! What a cluster has done in one period.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::ops::Range;
 
 use crate::observe::causality::EntryId;
 use epaxos_protocol::instance::Path;
+use epaxos_protocol::message::MessageKind;
+
+/// A point on the way of a command, up to which a latency counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Stage {
+    /// Its first commit, on one path or on any.
+    Commit(Option<Path>),
+    /// Its execution at the leader.
+    Execution,
+    /// The answer to its client.
+    Answer,
+}
+
+/// A number for the commits on each path, for the executions and for the answers.
+type ByStage = [u64; 5];
+
+impl Stage {
+    fn columns(self) -> Range<usize> {
+        match self {
+            Self::Commit(Some(path)) => path as usize..path as usize + 1,
+            Self::Commit(None) => 0..3,
+            Self::Execution => 3..4,
+            Self::Answer => 4..5,
+        }
+    }
+}
 
 /// The commands, messages and latencies of a period. Latencies are in microseconds, to three digits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,20 +44,28 @@ pub struct Tally {
     pub messages: u64,
     /// The longest time from a proposal to its commit, or to its execution at the leader. A leader that has
     /// crashed measures no execution.
+    #[deprecated = "use `percentile`"]
     pub slowest: Option<u64>,
     /// Whether the monitor may have missed commits of the period.
     pub is_partial: bool,
+    /// The clients that have lost their replica before the answer.
+    pub failures: u64,
+    pub(super) sent: [u64; MessageKind::ALL.len()],
     /// The number of steps before the period.
     pub(super) steps_before: EntryId,
-    /// For each time from the proposal to that commit, the number of commands on each path.
-    latencies: BTreeMap<u64, [u64; Path::ALL.len()]>,
+    /// When the oldest client had arrived that waited at the start of the period.
+    pub(super) oldest_before: Option<i128>,
+    reached: ByStage,
+    /// For each latency, the number of commands. A histogram with fixed buckets would take some hundred
+    /// kilobytes for each second, and a step into the past copies all seconds.
+    latencies: BTreeMap<u64, ByStage>,
     /// The sums of those numbers.
-    timed: [u64; Path::ALL.len()],
+    timed: ByStage,
 }
 
 impl Tally {
-    pub(super) fn after(steps_before: EntryId) -> Self {
-        Self { steps_before, ..Self::default() }
+    pub(super) fn after(steps_before: EntryId, oldest_before: Option<i128>) -> Self {
+        Self { steps_before, oldest_before, ..Self::default() }
     }
 
     /// Returns the number of commands on all paths.
@@ -38,39 +73,65 @@ impl Tally {
         self.commands.iter().sum()
     }
 
-    /// Returns a percentile of the commit latency by the nearest rank, on one path or on all.
+    /// Returns the number of commands that have reached a stage.
+    pub fn reached(&self, stage: Stage) -> u64 {
+        self.reached[stage.columns()].iter().sum()
+    }
+
+    /// Returns how many of them have a latency.
+    pub fn timed(&self, stage: Stage) -> u64 {
+        self.timed[stage.columns()].iter().sum()
+    }
+
+    /// Returns the number of messages of a kind that were sent in the period.
+    pub fn sent(&self, kind: MessageKind) -> u64 {
+        self.sent[kind.index()]
+    }
+
+    /// Returns a percentile of the commit latency, on one path or on all.
     pub fn latency(&self, percent: u64, path: Option<Path>) -> Option<u64> {
-        let select = |counts: &[u64; Path::ALL.len()]| match (path, counts) {
-            (Some(path), _) => counts[path as usize],
-            (None, [fast, slow, recovered]) => fast + slow + recovered,
-        };
-        let rank = (select(&self.timed) * percent).div_ceil(100).max(1);
-        let mut seen = 0;
-        self.latencies.iter().find_map(|(latency, counts)| {
-            seen += select(counts);
-            (seen >= rank).then_some(*latency)
+        self.percentile(percent, Stage::Commit(path))
+    }
+
+    /// Returns a percentile of the latency up to a stage, by the nearest rank.
+    pub fn percentile(&self, percent: u64, stage: Stage) -> Option<u64> {
+        let all = self.timed(stage);
+        // Counting from the longest one finds the tail at once.
+        let mut longer = all.checked_sub((all * percent).div_ceil(100).max(1))?;
+        let columns = stage.columns();
+        self.latencies.iter().rev().find_map(|(latency, counts)| {
+            let count = counts[columns.start..columns.end].iter().sum();
+            let is_reached = count > longer;
+            longer = longer.saturating_sub(count);
+            is_reached.then_some(*latency)
         })
     }
 
-    pub(super) fn add_instance(&mut self, commands: u64, path: Path, latency: Option<Duration>) {
-        self.instances += 1;
-        self.commands[path as usize] += commands;
-        if let Some(latency) = latency {
-            self.latencies.entry(three_digits(latency)).or_default()[path as usize] += commands;
-            self.timed[path as usize] += commands;
-            self.raise_slowest(latency);
+    #[expect(deprecated, reason = "the released field keeps its value")]
+    pub(super) fn add_commands(&mut self, stage: Stage, commands: u64, latency: Option<u64>) {
+        let column = stage.columns().start;
+        self.reached[column] += commands;
+        if let Stage::Commit(_) = stage {
+            self.commands[column] += commands;
+            self.instances += 1;
+        }
+        let Some(latency) = latency else { return };
+        self.latencies.entry(latency).or_default()[column] += commands;
+        self.timed[column] += commands;
+        if stage != Stage::Answer {
+            self.slowest = self.slowest.max(Some(latency));
         }
     }
 
-    pub(super) fn raise_slowest(&mut self, latency: Duration) {
-        self.slowest = self.slowest.max(Some(three_digits(latency)));
-    }
-
+    #[expect(deprecated, reason = "the released field keeps its value")]
     pub(super) fn add(&mut self, other: &Self) {
         add_each(&mut self.commands, &other.commands);
+        add_each(&mut self.sent, &other.sent);
+        add_each(&mut self.reached, &other.reached);
         add_each(&mut self.timed, &other.timed);
         self.instances += other.instances;
         self.messages += other.messages;
+        self.failures += other.failures;
         self.slowest = self.slowest.max(other.slowest);
         self.is_partial |= other.is_partial;
         for (latency, counts) in &other.latencies {
@@ -85,7 +146,7 @@ fn add_each(sums: &mut [u64], counts: &[u64]) {
     }
 }
 
-pub(super) fn three_digits(latency: Duration) -> u64 {
-    let micros = u64::try_from(latency.as_micros()).unwrap_or(u64::MAX);
+pub(super) fn three_digits(micros: u128) -> u64 {
+    let micros = u64::try_from(micros).unwrap_or(u64::MAX);
     micros - micros % 10_u64.pow(micros.max(1).ilog10().saturating_sub(2))
 }

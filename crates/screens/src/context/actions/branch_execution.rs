@@ -174,8 +174,14 @@ impl Context {
             replay.session.perform(&mut replay.cluster, command)
         };
         let paused = replay.cluster.view().conditions.paused;
+        let before = self.view.series.present();
         self.record_branch_events();
         let output = output?;
+        // No step shows the idle end of a sleep.
+        if let (ScriptCommand::Sleep { duration }, false) = (command, paused) {
+            let idle = before.saturating_add(*duration).saturating_sub(self.view.series.present());
+            self.view.series.wait(idle, self.view.conditions.slow);
+        }
         let title = command.to_string();
         if all || !(command.is_read_only() || self.is_preparation(command) || paused) {
             self.start_branch_clock();

@@ -91,6 +91,10 @@ impl Context {
     pub(crate) fn extend_charts(&mut self, now: Duration) {
         let passed = now.saturating_sub(self.charted_until.unwrap_or(now));
         self.charted_until = self.charted_until.max(Some(now));
+        self.extend_charts_by(passed);
+    }
+
+    pub(crate) fn extend_charts_by(&mut self, passed: Duration) {
         let shown = (!self.stands_still()).then_some(&mut self.view);
         let live = self.timeline.replay.as_mut().and_then(|replay| replay.live.as_mut());
         let hidden = live.map(|live| &mut live.view).filter(|view| !view.conditions.paused);

@@ -4,6 +4,7 @@ use std::ops::{Range, RangeInclusive};
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::text::Line;
 
 use crate::area::split;
@@ -65,6 +66,17 @@ impl<'a> TimeAxis<'a> {
     pub fn columns(&self, second: u64) -> Range<u16> {
         let start = self.left + u16::try_from(second - self.span.start).unwrap_or(0) * self.each;
         start..start + self.each
+    }
+
+    pub fn middle(&self, second: u64) -> u16 {
+        self.columns(second).start + (self.each - 1) / 2
+    }
+
+    /// Draws a sign from the middle of a second on, without the colours of the bar behind it.
+    pub fn put(&self, frame: &mut Frame, second: u64, y: u16, sign: &str, style: Style) {
+        let x = self.middle(second);
+        let room = self.columns(self.span.end).start - x;
+        frame.buffer_mut().set_stringn(x, y, sign, room.into(), Style::reset().patch(style));
     }
 
     /// Returns a chart without its labels.

@@ -1,4 +1,7 @@
-//! The chart of the commands per second, stacked by path. Ratatui has no stacked bars.
+//! The chart of the commits per second, stacked by path, and of the answers. Ratatui has no stacked bars.
+
+use std::ops::Range;
+use std::time::Duration;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -10,32 +13,38 @@ use crate::draw::offers;
 use crate::glyphs::BARS;
 use crate::offer::Offer;
 use crate::panes::charts::axis::TimeAxis;
-use crate::panes::charts::scale::{EIGHTHS, Scale};
+use crate::panes::charts::marks::LabelRow;
+use crate::panes::charts::scale::{EIGHTHS, Scale, micros, short_time};
 use crate::text;
 use crate::theme::Theme;
-use epaxos_core::observe::series::Tally;
+use epaxos_core::observe::series::{Stage, Tally};
 use epaxos_protocol::instance::{Path, Phase};
 
-/// Returns the title with the paths that have occurred, the fullest form first.
-pub fn headings(cx: &Context) -> impl Iterator<Item = Line<'static>> {
+/// Returns the legend with the paths that have occurred, the fullest form first.
+pub fn headings(fast_share: Option<String>, cx: &Context) -> impl Iterator<Item = Line<'static>> {
+    let theme = cx.theme();
+    let share = fast_share.map(|share| format!(" {share}")).unwrap_or_default();
     let forms = [
-        ("commands per second", [" path", " path (conflict or timeout)", " instance"]),
-        ("commands/s", ["", " (conflict, timeout)", ""]),
-        ("commands per second", [""; 3]),
-        ("commands/s", [""; 3]),
-        ("cmds/s", [""; 3]),
+        (" per second", [" path", " path (conflict or timeout)", " instance"]),
+        ("/s", ["", " (conflict)", ""]),
+        ("/s", [""; 3]),
+        ("", [""; 3]),
     ];
     let has_occurred = |path: &Path| cx.view.series.total().commands[*path as usize] > 0;
-    let with_legend = forms.map(|(title, remarks)| {
-        let mut line = Line::from(Span::styled(title, cx.theme().strong()));
+    let heading = |(unit, remarks): (&str, [&str; 3])| {
+        let mut line = Line::from(vec![
+            Span::styled(format!("● answers{unit}"), theme.phase(Phase::Executed).bold()),
+            Span::styled(format!("  commits{unit}"), theme.strong()),
+        ]);
         for path in Path::ALL.into_iter().filter(has_occurred) {
             let sample = pattern(path, cx).unwrap_or("■");
-            let entry = format!("  {sample} {}{}", name(path), remarks[path as usize]);
-            line.push_span(Span::styled(entry, style(path, cx.theme())));
+            let share = if path == Path::Fast { share.as_str() } else { "" };
+            let entry = format!(" {sample} {}{}{share}", name(path), remarks[path as usize]);
+            line.push_span(Span::styled(entry, style(path, theme)));
         }
         line
-    });
-    with_legend.into_iter().chain([Line::styled("cmds/s", cx.theme().strong())])
+    };
+    forms.map(heading).into_iter().chain([Line::styled("● answers", theme.strong())])
 }
 
 pub fn name(path: Path) -> &'static str {
@@ -75,6 +84,9 @@ pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) {
     let theme = cx.theme();
     let tallies = || axis.seconds().map(|second| (second, cx.view.series.tally(second)));
     let most = tallies().filter_map(|(_, tally)| tally.map(Tally::committed)).max().unwrap_or(0);
+    // The answers after a stall come all at once. On their scale, the other seconds would be flat.
+    let counts = axis.seconds().map(|second| answers(second, cx));
+    let most = counts.filter(|count| *count <= most + most / 2).fold(most, u64::max);
     let scale = Scale::up_to(most.max(TOP_MIN));
     scale.render(frame, chart, |count| text::brief(count, 6), theme);
     for (second, tally) in tallies() {
@@ -90,6 +102,7 @@ pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) {
         }
     }
     axis.render_lines(frame, chart, cx);
+    render_answers(frame, chart, scale, axis, cx);
     if cx.view.log.is_empty() {
         // Commands conflict only if their messages take time.
         let lines = ["delay 100ms", "load 10/s conflict=80"];
@@ -97,6 +110,49 @@ pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) {
         axis.note(frame, chart, &format!("To see both paths, type {both}."), cx);
         offers::mark(frame, chart, [Offer::typed(both, lines.map(str::to_owned))], cx);
     }
+}
+
+/// Returns the answers of a second, or 0 if the monitor may have missed some.
+fn answers(second: u64, cx: &Context) -> u64 {
+    let tally = cx.view.series.tally(second).filter(|tally| !tally.is_partial);
+    tally.map_or(0, |tally| tally.reached(Stage::Answer))
+}
+
+/// Draws a dot for the answers of each second, and zeros with a label for each stall.
+fn render_answers(frame: &mut Frame, chart: Rect, scale: Scale, axis: &TimeAxis, cx: &Context) {
+    let theme = cx.theme();
+    let mut labels = LabelRow::new(chart, chart.y);
+    for second in axis.seconds() {
+        let commits = cx.view.series.tally(second).map_or(0, Tally::committed);
+        let (y, symbol) = match answers(second, cx) {
+            0 => continue,
+            // The dot would hide the path of a single command, and there is no gap to show.
+            1 if commits == 1 && axis.columns(second).len() == 1 => continue,
+            count if count <= scale.top() => (scale.row(count, chart), "●".to_owned()),
+            // The top row is for the labels.
+            count => (chart.y + u16::from(chart.height > 2), format!("↑{}", text::brief(count, 5))),
+        };
+        axis.put(frame, second, y, &symbol, theme.phase(Phase::Executed));
+    }
+    // The newest stall has the first claim to the row of the labels.
+    for stall in cx.view.series.stalls().rev() {
+        let seconds = micros(stall.start).div_ceil(1_000_000)..=stall.end.as_secs();
+        let mut shown = seconds.filter(|second| axis.seconds().contains(second)).peekable();
+        let Some(first) = shown.peek().map(|second| axis.middle(*second)) else { continue };
+        let label = label(&stall);
+        let x = first.min(chart.right().saturating_sub(offers::columns(&label))).max(chart.x);
+        if labels.is_free(x..x + offers::columns(&label) + 1) {
+            labels.put(frame, x, &Line::styled(label, theme.bad()));
+        }
+        for second in shown.filter(|second| answers(*second, cx) == 0) {
+            axis.put(frame, second, chart.bottom() - 1, "0", theme.bad());
+        }
+    }
+}
+
+pub fn label(stall: &Range<Duration>) -> String {
+    let length = short_time(micros(stall.end.saturating_sub(stall.start)));
+    format!("from {}s: no answer for {length}", stall.start.as_secs())
 }
 
 /// Returns the path of each eighth of a bar, from the bottom. The rare paths lie there, where their heights

@@ -7,155 +7,202 @@ use ratatui::text::{Line, Span};
 
 use crate::context::Context;
 use crate::panes::charts::commands;
-use crate::panes::charts::scale::short_time;
+use crate::panes::charts::scale::{micros, short_time};
 use crate::theme::Theme;
-use epaxos_core::observe::series::Tally;
+use epaxos_core::explain::Obstacle;
+use epaxos_core::observe::series::{LONG_WAIT, Series, Stage, Tally};
 use epaxos_protocol::instance::Path;
 
 /// The figures of the last seconds.
 pub struct Figures<'a> {
-    /// The time over which the rate counts. It does not reach back beyond the first commit.
+    cx: &'a Context,
+    /// The time over which the rates count.
     span: Duration,
-    /// The commands of that time. `None` if the monitor may have missed some.
-    recent: Option<u64>,
-    /// What the other figures count.
+    /// The answers and the commits of that time. `None` if the monitor may have missed some.
+    counts: Option<[u64; 2]>,
+    /// What the latencies and the shares count.
     tally: Cow<'a, Tally>,
-    /// The name of the whole run, if they count that because no command is recent.
-    whole: Option<&'static str>,
-    /// What stands for a missing latency.
-    no_latency: &'static str,
+    /// The name of their period, if it is not that of the rates.
+    period: Option<&'static str>,
+    /// What clients wait for, if they have waited long or cannot go on.
+    obstacle: Option<Obstacle>,
 }
-
-/// The words around the figures.
-struct Wording {
-    gap: &'static str,
-    rate: &'static str,
-    fast: &'static str,
-    median: &'static str,
-    messages: &'static str,
-}
-
-/// The longest first.
-const WORDINGS: [Wording; 5] = [
-    Wording {
-        gap: "   ",
-        rate: " commands/s",
-        fast: " fast path",
-        median: "commit p50 ",
-        messages: " messages per command",
-    },
-    Wording {
-        gap: "  ",
-        rate: " commands/s",
-        fast: " fast",
-        median: "p50 ",
-        messages: " msgs/command",
-    },
-    Wording { gap: "  ", rate: " cmds/s", fast: " fast", median: "p50 ", messages: " msgs/cmd" },
-    Wording { gap: "  ", rate: "/s", fast: " fast", median: "p50 ", messages: " msgs/cmd" },
-    Wording { gap: " ", rate: "/s", fast: " fast", median: "p50 ", messages: " msgs/cmd" },
-];
 
 impl<'a> Figures<'a> {
     pub fn of(cx: &'a Context) -> Self {
         let series = &cx.view.series;
-        let first = series.present().as_secs().saturating_sub(SECONDS - 1);
-        let start = Duration::from_secs(first).max(series.first_commit().unwrap_or_default());
-        let recent = series.tally_since(first);
-        let is_idle = recent.committed() == 0 && series.total().committed() > 0;
-        Self {
-            span: series.present().saturating_sub(start).max(Duration::from_secs(1)),
-            recent: (!recent.is_partial).then(|| recent.committed()),
-            tally: if is_idle { Cow::Borrowed(series.total()) } else { Cow::Owned(recent) },
-            whole: is_idle.then(|| whole_run(cx)),
-            no_latency: if cx.view.config.external { "?" } else { "-" },
-        }
+        let now = series.present().as_secs();
+        let is_stalled = cx.view.conditions.paused || series.wait_after(now) > Some(LONG_WAIT);
+        let obstacle = is_stalled.then(|| Obstacle::of(&cx.view)).flatten();
+        // A mean over many seconds would hide a stall.
+        let (span, recent) = last(series, if obstacle.is_some() { 2 } else { SECONDS });
+        let counts = [Stage::Answer, Stage::Commit(None)].map(|stage| recent.reached(stage));
+        let counts = (!recent.is_partial).then_some(counts);
+        let usual = if obstacle.is_some() { last(series, SECONDS).1 } else { recent };
+        let timed = usual.timed(Stage::Answer).min(usual.timed(Stage::Commit(None)));
+        let is_few = timed < FEW && usual.committed() < series.total().committed();
+        let (tally, period) = if is_few {
+            (Cow::Borrowed(series.total()), Some(whole_run(cx)))
+        } else {
+            (Cow::Owned(usual), obstacle.is_some().then_some("last 10s"))
+        };
+        Self { cx, span, counts, tally, period, obstacle }
     }
 
-    fn last_seconds(&self) -> String {
-        let seconds = if self.span.as_secs() >= SECONDS - 1 {
-            SECONDS.into()
-        } else {
-            self.span.as_micros().div_ceil(1_000_000)
-        };
-        format!("last {seconds}s")
+    /// Returns the line that asks why clients wait.
+    pub fn question(&self) -> Option<String> {
+        self.obstacle.as_ref().map(|obstacle| format!("why {}", obstacle.question))
     }
 
     /// Returns the fullest wording that fits into one line, or else two lines.
-    pub fn lines(&self, columns: u16, theme: Theme) -> Vec<Line<'static>> {
-        let mut halves = Vec::new();
-        for wording in &WORDINGS {
-            let [first, second] = self.worded(wording, theme);
-            let line = Line::from([&first[..], &[Span::raw(wording.gap)], &second].concat());
-            if line.width() <= usize::from(columns) {
-                return vec![line];
+    pub fn lines(&self, columns: u16) -> Vec<Line<'static>> {
+        let mut lines: Vec<Line> = Vec::new();
+        for (gap, has_span, messages) in WORDINGS {
+            lines.clear();
+            for part in self.parts(gap, has_span, messages) {
+                let needed = gap.len() + part.width();
+                match lines.last_mut().filter(|line| line.width() + needed <= columns.into()) {
+                    Some(line) => line.extend([gap.into()].into_iter().chain(part)),
+                    None => lines.push(part),
+                }
             }
-            halves = vec![Line::from(first), Line::from(second)];
+            if lines.len() == 1 {
+                break;
+            }
         }
-        halves
+        lines.truncate(2);
+        lines
     }
 
-    fn worded(&self, wording: &Wording, theme: Theme) -> [Vec<Span<'static>>; 2] {
+    /// Returns the figures of the clients, in parts between which a line may break.
+    fn parts(
+        &self,
+        gap: &'static str,
+        has_span: bool,
+        per_command: &'static str,
+    ) -> Vec<Line<'static>> {
+        let view = &self.cx.view;
+        let theme = self.cx.theme();
+        let style = if self.obstacle.is_some() { theme.bad() } else { theme.strong() };
+        let figure =
+            |value, name: &'static str| Line::from(vec![Span::styled(value, style), name.into()]);
+        let [answers, _] = self.rates();
+        let mut rate = figure(answers, " answers/s");
+        if has_span {
+            rate.spans.insert(0, period(&self.last_seconds(), theme));
+        }
+        let waiting = view.series.waiting().filter(|_| !view.config.external);
+        let waiting = waiting.map_or("?".to_owned(), |count| count.to_string());
+        let mut parts = vec![rate, figure(waiting, " waiting")];
+        if let Some(obstacle) = &self.obstacle {
+            let oldest = view.series.wait_after(view.series.present().as_secs());
+            if let Some(oldest) = oldest.filter(|wait| *wait > LONG_WAIT) {
+                parts[1]
+                    .extend([" up to ".into(), Span::styled(short_time(micros(oldest)), style)]);
+            }
+            parts[1].push_span(format!(" for {}", obstacle.brief));
+            parts.extend(self.question().map(Line::from));
+        }
+        parts.push(self.others(gap, per_command));
+        parts
+    }
+
+    /// Returns the latencies, the failures and the messages, which share their period.
+    fn others(&self, gap: &'static str, per_command: &'static str) -> Line<'static> {
+        let theme = self.cx.theme();
         let tally = &self.tally;
-        let value = |text: String| Span::styled(text, theme.strong());
-        let period = |name: &str| Span::styled(format!("{name}: "), theme.dim());
-        let latency =
-            |percent| tally.latency(percent, None).map_or(self.no_latency.to_owned(), short_time);
-        let micros = u64::try_from(self.span.as_micros()).unwrap_or(u64::MAX);
-        let rate = self.recent.map_or("?".to_owned(), |count| ratio(count * 1_000_000, micros));
-        let messages = if tally.is_partial {
-            "?".to_owned()
-        } else {
-            ratio(tally.messages, tally.committed())
+        let missing = if self.cx.view.config.external || tally.is_partial { "?" } else { "-" };
+        let latency = |percent| {
+            let time = tally.percentile(percent, Stage::Answer).map(short_time);
+            Span::styled(time.unwrap_or(missing.into()), theme.strong())
         };
-        let gap = || Span::raw(wording.gap);
-        let mut first = vec![period(&self.last_seconds()), value(rate), wording.rate.into(), gap()];
-        first.extend(self.whole.map(period));
-        first.extend([value(fast_share(tally)), wording.fast.into()]);
-        let mut second = vec![wording.median.into(), value(latency(50)), gap()];
-        second.extend(["p99 ".into(), value(latency(99)), gap()]);
-        second.extend([value(messages), wording.messages.into()]);
-        [first, second]
+        let mut line = Line::from_iter(self.period.map(|name| period(name, theme)));
+        line.extend(["p50 ".into(), latency(50), "  p99 ".into(), latency(99), gap.into()]);
+        if tally.failures > 0 {
+            let failures = Span::styled(tally.failures.to_string(), theme.bad());
+            line.extend([failures, " failed".into(), gap.into()]);
+        }
+        let messages = ratio(tally.messages, tally.committed());
+        let messages = if tally.is_partial { "?".to_owned() } else { messages };
+        line.extend([Span::styled(messages, theme.strong()), per_command.into()]);
+        line
     }
 
-    /// Returns the median commit latency of each path, and their period. It is the whole run if only that
-    /// can compare the fast path with the slow one.
-    pub(super) fn medians(&self, cx: &Context) -> Vec<Span<'static>> {
-        let median = |tally: &Tally, path| tally.latency(50, Some(path));
-        let has_both =
-            |tally| [Path::Fast, Path::Slow].iter().all(|path| median(tally, *path).is_some());
-        let total = cx.view.series.total();
-        let (tally, period) = if self.whole.is_some() || !has_both(&self.tally) && has_both(total) {
-            (total, whole_run(cx).to_owned())
-        } else {
-            (&*self.tally, self.last_seconds())
-        };
-        let span = |path| {
-            let text = format!("  {} {}", commands::name(path), short_time(median(tally, path)?));
-            Some(Span::styled(text, commands::style(path, cx.theme())))
-        };
-        let mut spans: Vec<_> = Path::ALL.into_iter().filter_map(span).collect();
-        if !spans.is_empty() {
-            spans.push(Span::styled(format!(" ({period})"), cx.theme().dim()));
-        }
-        spans
+    fn last_seconds(&self) -> String {
+        let is_full = self.span.as_secs() >= SECONDS - 1;
+        let seconds =
+            if is_full { SECONDS.into() } else { self.span.as_micros().div_ceil(1_000_000) };
+        format!("last {seconds}s")
     }
+
+    /// Returns the answers and the commits per second.
+    fn rates(&self) -> [String; 2] {
+        let view = &self.cx.view;
+        let rate = |count| ratio(count * 1_000_000, micros(self.span));
+        match self.counts {
+            None => ["?", "?"].map(String::from),
+            // Of another implementation, the monitor sees only the answers to its own clients.
+            Some([0, commits]) if view.config.external && commits > 0 => {
+                ["?".into(), rate(commits)]
+            }
+            // The time of the charts stands still, and that of the clients does not.
+            Some(_) if view.conditions.paused && self.obstacle.is_some() => [0, 0].map(rate),
+            Some(counts) => counts.map(rate),
+        }
+    }
+
+    /// Returns the share of the fast path. Only all commands make 100, and only none make 0.
+    pub(super) fn fast_share(&self) -> Option<String> {
+        let fast = self.tally.commands[Path::Fast as usize];
+        let all = self.tally.committed();
+        let percent = (100 * fast + all / 2).checked_div(all)?;
+        Some(format!("{}%", if fast == 0 || fast == all { percent } else { percent.clamp(1, 99) }))
+    }
+
+    /// Returns the median commit latency of each path.
+    pub(super) fn medians(&self) -> Vec<Span<'static>> {
+        let span = |path| {
+            let median = short_time(self.tally.latency(50, Some(path))?);
+            let text = format!("  {} {median}", commands::name(path));
+            Some(Span::styled(text, commands::style(path, self.cx.theme())))
+        };
+        Path::ALL.into_iter().filter_map(span).collect()
+    }
+}
+
+fn period(name: &str, theme: Theme) -> Span<'static> {
+    Span::styled(format!("{name}: "), theme.dim())
+}
+
+/// Returns the time and the tally of the last seconds, including the present one. The time does not reach
+/// back beyond the first commit.
+fn last(series: &Series, seconds: u64) -> (Duration, Tally) {
+    let first = series.present().as_secs().saturating_sub(seconds - 1);
+    let start = Duration::from_secs(first).max(series.first_commit().unwrap_or_default());
+    (series.present().saturating_sub(start).max(Duration::from_secs(1)), series.tally_since(first))
 }
 
 /// Returns the figures for a monitor without a screen.
 pub fn as_text(cx: &Context) -> Vec<String> {
     let figures = Figures::of(cx);
-    let mut lines = figures.lines(u16::MAX, cx.theme());
-    let medians = figures.medians(cx);
-    if !medians.is_empty() {
-        lines.push(std::iter::once("commit p50 by path:".into()).chain(medians).collect());
+    let mut lines = figures.lines(u16::MAX);
+    let [_, rate] = figures.rates();
+    let mut commits = Line::from(format!("{}: {rate} commits/s", figures.last_seconds()));
+    if let Some(share) = figures.fast_share() {
+        let period = figures.period.map(|name| format!("{name}: ")).unwrap_or_default();
+        commits.push_span(format!("   {period}{share} fast path"));
     }
-    lines.extend(savings(cx).into_iter().next());
+    let medians = figures.medians();
+    commits.extend((!medians.is_empty()).then(|| Span::raw("   commit p50:")));
+    commits.extend(medians);
+    lines.push(commits);
+    lines.extend(cx.view.series.stalls().map(|stall| commands::label(&stall).into()));
+    lines.extend(savings(cx).next());
     lines.iter().map(ToString::to_string).collect()
 }
 
 /// Returns the name of all that the monitor has counted.
-pub(super) fn whole_run(cx: &Context) -> &'static str {
+pub fn whole_run(cx: &Context) -> &'static str {
     match () {
         () if cx.view.config.external => "whole run",
         () if cx.view.series.total().is_partial => "seen steps",
@@ -165,7 +212,7 @@ pub(super) fn whole_run(cx: &Context) -> &'static str {
 }
 
 /// Returns what thriftiness and batches save, the fullest form first.
-pub fn savings(cx: &Context) -> Vec<Line<'static>> {
+pub fn savings(cx: &Context) -> impl Iterator<Item = Line<'static>> {
     let total = cx.view.series.total();
     let size = ratio(total.committed(), total.instances);
     let peers = cx.view.quorums().replicas() - 1;
@@ -192,19 +239,7 @@ pub fn savings(cx: &Context) -> Vec<Line<'static>> {
         ]);
     }
     forms.extend([format!("{size} commands per instance"), format!("{size} cmds/batch")]);
-    forms.into_iter().map(Line::from).collect()
-}
-
-/// Rounds to a percent, but only all commands make 100, and only none make 0.
-fn fast_share(tally: &Tally) -> String {
-    let fast = tally.commands[Path::Fast as usize];
-    let all = tally.committed();
-    match (100 * fast + all / 2).checked_div(all) {
-        Some(percent) if fast == 0 || fast == all => format!("{percent}%"),
-        Some(percent) => format!("{}%", percent.clamp(1, 99)),
-        None if tally.is_partial => "?".to_owned(),
-        None => "-".to_owned(),
-    }
+    forms.into_iter().map(Line::from)
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a ratio is shown to a few digits")]
@@ -217,5 +252,15 @@ fn ratio(amount: u64, per: u64) -> String {
     }
 }
 
+/// The gap between two figures, whether the rate names its period, and the unit of the messages.
+const WORDINGS: [(&str, bool, &str); 3] = [
+    ("   ", true, " messages per command"),
+    ("  ", true, " msgs/command"),
+    ("  ", false, " msgs/cmd"),
+];
+
 /// How many seconds the figures count, including the present one.
 const SECONDS: u64 = 10;
+
+/// If those seconds have fewer latencies, the figures count the whole run.
+const FEW: u64 = 5;

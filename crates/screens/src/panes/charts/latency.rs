@@ -1,53 +1,60 @@
-//! The chart of the latency: the median commit and the slowest command of each second.
+//! The chart of the latency: the median commit of each second, and the longest wait of a client.
+
+use std::time::Duration;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Sparkline;
 
 use crate::context::Context;
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
-use crate::panes::charts::scale::{EIGHTHS, Scale, round_time, short_time};
+use crate::panes::charts::scale::{EIGHTHS, Scale, micros, round_time, short_time};
+use epaxos_core::observe::series::{LONG_WAIT, Stage};
 use epaxos_protocol::instance::Phase;
 
 /// The latencies of one second.
 struct Sample {
     second: u64,
     median: Option<u64>,
-    slowest: Option<u64>,
+    /// It includes the clients that still wait, so that a stall shows while it lasts.
+    longest: Option<u64>,
     /// Whether commands were committed, or may have been.
     is_busy: bool,
 }
 
-/// Returns the title with the median of each path, the fullest form first.
-pub fn headings(figures: &Figures, cx: &Context) -> [Line<'static>; 2] {
-    let theme = cx.theme();
-    let title = Line::from(Span::styled("latency", theme.strong()));
-    let mut line = title.clone();
-    line.extend(figures.medians(cx));
-    [line, title]
-}
-
-/// Draws the chart, and returns its legend, the fullest form first.
-pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) -> Vec<Line<'static>> {
+/// Draws the chart, and returns its heading, the fullest form first.
+pub fn render(
+    frame: &mut Frame,
+    chart: Rect,
+    axis: &TimeAxis,
+    figures: &Figures,
+    cx: &Context,
+) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let sample = |second| {
-        let tally = cx.view.series.tally(second);
+        let series = &cx.view.series;
+        let tally = series.tally(second);
+        let answered = tally.and_then(|tally| tally.percentile(100, Stage::Answer));
+        // A short wait gets its dot with its answer.
+        let is_known = tally.is_none_or(|tally| !tally.is_partial);
+        let open = series.wait_after(second).filter(|wait| is_known && *wait > LONG_WAIT);
         Sample {
             second,
             median: tally.and_then(|tally| tally.latency(50, None)),
-            slowest: tally.and_then(|tally| tally.slowest),
+            longest: answered.max(open.map(micros)),
             is_busy: tally.is_some_and(|tally| tally.is_partial || tally.committed() > 0),
         }
     };
     let samples: Vec<_> = axis.seconds().map(sample).collect();
-    let most = samples.iter().filter_map(|sample| sample.slowest).max();
-    let most = match most {
+    let peak = samples.iter().filter_map(|sample| sample.longest).max();
+    let most = match samples.iter().map(|sample| sample.median).fold(peak, Ord::max) {
         Some(most @ 1..) if !chart.is_empty() => most,
         _ => {
             axis.note(frame, chart, why_empty(&samples, cx), cx);
-            return Vec::new();
+            return vec![Line::styled("latency", theme.strong())];
         }
     };
     let scale = scale(&samples, most);
@@ -58,30 +65,28 @@ pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) -> 
     });
     let bars = Sparkline::default().data(heights).max(u64::from(chart.height) * EIGHTHS);
     frame.render_widget(bars.style(theme.phase(Phase::Committed)), axis.plot(chart));
-    for sample in &samples {
-        let columns = axis.columns(sample.second);
-        let x = columns.start.midpoint(columns.end - 1);
-        let (symbol, y, style) = match (sample.slowest, sample.median) {
-            (Some(slowest @ 1..), _) => {
-                ("•", scale.row(slowest, chart), theme.phase(Phase::Executed))
-            }
-            (_, Some(_)) => ("_", chart.bottom() - 1, theme.faint()),
-            _ if sample.is_busy => ("?", chart.bottom() - 1, theme.dim()),
-            _ => continue,
-        };
-        let cell = &mut frame.buffer_mut()[(x, y)];
-        if cell.symbol() == " " {
-            cell.set_symbol(symbol).set_style(style);
+    axis.render_lines(frame, chart, cx);
+    for Sample { second, median, longest, is_busy } in samples {
+        if let Some(wait @ 1..) = longest {
+            axis.put(frame, second, scale.row(wait, chart), "●", style(wait, cx));
+        } else if is_busy && median.is_none_or(|median| median == 0) {
+            let symbol = if median.is_some() { "_" } else { "?" };
+            axis.put(frame, second, chart.bottom() - 1, symbol, theme.dim());
         }
     }
-    axis.render_lines(frame, chart, cx);
-    legends(most, scale, cx)
+    headings(peak, scale, figures, cx)
+}
+
+/// Returns the style of a wait in microseconds. Slow motion alone does not make it long.
+fn style(wait: u64, cx: &Context) -> Style {
+    let is_long = cx.view.conditions.slow.on_clocks(Duration::from_micros(wait)) > LONG_WAIT;
+    if is_long { cx.theme().bad() } else { cx.theme().phase(Phase::Executed) }
 }
 
 /// A timeout takes hundreds of times as long as a round trip. Only a logarithmic scale shows both.
 fn scale(samples: &[Sample], most: u64) -> Scale {
     let medians = samples.iter().filter_map(|sample| sample.median);
-    let least = medians.filter(|median| *median > 0).min().unwrap_or(most);
+    let least = medians.filter(|median| *median > 0).min().unwrap_or(most.div_ceil(2));
     if most / least >= LOGARITHMIC_FROM {
         Scale::around(least, most)
     } else {
@@ -102,25 +107,35 @@ fn why_empty(samples: &[Sample], cx: &Context) -> &'static str {
     }
 }
 
-fn legends(peak: u64, scale: Scale, cx: &Context) -> Vec<Line<'static>> {
+fn headings(
+    peak: Option<u64>,
+    scale: Scale,
+    figures: &Figures,
+    cx: &Context,
+) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    let peak = short_time(peak);
+    let medians = figures.medians();
+    let dots = style(peak.unwrap_or(0), cx);
+    let peak = peak.map_or("-".to_owned(), short_time);
     let forms = [
-        ("commit p50", format!("slowest command, peak {peak}"), "  log scale"),
-        ("commit p50", format!("slowest {peak}"), "  log scale"),
-        ("p50", format!("slowest {peak}"), "  log scale"),
-        ("p50", format!("max {peak}"), "  log scale"),
-        ("p50", "max".to_owned(), "  log"),
+        ("latency  ", "longest wait for an answer, peak", "commit p50", true, "  log scale"),
+        ("latency  ", "longest wait", "commit p50", true, "  log"),
+        ("", "longest wait", "commit", true, "  log"),
+        ("latency  ", "longest wait", "commit p50", false, "  log"),
+        ("latency  ", "max", "p50", false, ""),
     ];
     let is_logarithmic = matches!(scale, Scale::Logarithmic { .. });
-    let legend = |(bar, dot, logarithmic)| {
-        Line::from(vec![
-            Span::styled(format!("■ {bar}"), theme.phase(Phase::Committed)),
-            Span::styled(format!("  • {dot}"), theme.phase(Phase::Executed)),
-            Span::styled(if is_logarithmic { logarithmic } else { "" }, theme.dim()),
-        ])
+    let heading = |(title, dot, bar, has_medians, logarithmic)| {
+        let mut line = Line::from(vec![
+            Span::styled(title, theme.strong()),
+            Span::styled(format!("● {dot} {peak}"), dots),
+            Span::styled(format!("  ■ {bar}"), theme.phase(Phase::Committed)),
+        ]);
+        line.extend(medians.iter().filter(|_| has_medians).cloned());
+        line.extend(is_logarithmic.then(|| Span::styled(logarithmic, theme.dim())));
+        line
     };
-    forms.map(legend).into()
+    forms.map(heading).into_iter().chain([Line::styled("latency", theme.strong())]).collect()
 }
 
 /// The ratio of the longest to the shortest latency.

@@ -30,7 +30,9 @@ impl LabelRow {
     }
 
     pub fn put(&mut self, frame: &mut Frame, x: u16, label: &Line) {
-        let (end, _) = frame.buffer_mut().set_line(x, self.area.y, label, self.area.right() - x);
+        // A label can lie on a bar, whose colours it must not keep.
+        let label = label.clone().style(Style::reset().patch(label.style));
+        let (end, _) = frame.buffer_mut().set_line(x, self.area.y, &label, self.area.right() - x);
         self.taken.push(x..end);
     }
 

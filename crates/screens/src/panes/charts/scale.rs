@@ -1,5 +1,7 @@
 //! The vertical scales of the charts. They end at round values.
 
+use std::time::Duration;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
@@ -30,6 +32,11 @@ impl Scale {
     /// Returns the logarithmic scale on which both values have a bar.
     pub fn around(least: u64, most: u64) -> Self {
         Self::Logarithmic { low: round_up(least / 3), high: round_up(most) }
+    }
+
+    pub fn top(self) -> u64 {
+        let (Self::Linear(top) | Self::Logarithmic { high: top, .. }) = self;
+        top
     }
 
     /// Returns the height of a value in eighths of a row. Only zero has none.
@@ -91,6 +98,10 @@ pub fn short_time(micros: u64) -> String {
         10_000_000.. => format!("{}s", micros / 1_000_000),
         _ => text::micros(micros),
     }
+}
+
+pub fn micros(time: Duration) -> u64 {
+    time.as_micros().try_into().unwrap_or(u64::MAX)
 }
 
 /// Formats a round number of microseconds.

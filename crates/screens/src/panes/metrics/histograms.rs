@@ -5,79 +5,72 @@ use ratatui::text::{Line, Span};
 
 use crate::context::Context;
 use crate::text::{self, cell, number};
-use crate::theme::Theme;
 use epaxos_core::observe::count::noun;
 use epaxos_core::observe::counters::Counters;
+use epaxos_core::observe::series::Stage;
 use epaxos_protocol::instance::Path;
 
-/// Returns the table. Only its leader measures a command, so the latencies are those of all replicas.
-/// Every replica executes each component, so the sizes are those of one replica.
-pub fn lines(cx: &Context, total: &Counters) -> Vec<Line<'static>> {
+/// The rows of the latencies.
+const STAGES: [(&str, Stage); 6] = [
+    ("answer latency", Stage::Answer),
+    ("commit latency", Stage::Commit(None)),
+    ("  fast path", Stage::Commit(Some(Path::Fast))),
+    ("  slow path", Stage::Commit(Some(Path::Slow))),
+    ("  recovered", Stage::Commit(Some(Path::Recovery))),
+    ("execute latency", Stage::Execution),
+];
+
+/// Returns the table. Every replica executes each component, so the sizes are those of one replica.
+pub fn lines(cx: &Context) -> Vec<Line<'static>> {
+    let theme = cx.theme();
     if cx.view.config.external {
-        return vec![Line::styled("latencies and components are unknown", cx.theme().dim())];
+        return vec![Line::styled(
+            "latencies, components and most counters are unknown",
+            theme.dim(),
+        )];
     }
-    let (theme, at) = (cx.theme(), cx.view.furthest_replica());
-    let Counters { components, chain_depth, .. } = &cx.view.replica(at).counters;
+    let mut heading =
+        vec![number("count", NAME + COUNT, theme.heading()), " ".repeat(COUNTED).into()];
+    heading.extend(["p50", "p90", "p99", "max"].map(|name| number(name, VALUE, theme.heading())));
+    let mut lines = vec![Line::from(heading)];
+    let mut row = |name, count: u64, counted: &str, values: &[String], unit: &str| {
+        let mut line = Line::from(vec![
+            cell(name, NAME, theme.text()),
+            number(&text::brief(count, COUNT), COUNT, theme.text()),
+            cell(&format!(" {counted}"), COUNTED, theme.dim()),
+        ]);
+        line.extend(values.iter().map(|value| number(value, VALUE, theme.text())));
+        line.push_span(Span::styled(unit.to_owned(), theme.dim()));
+        lines.extend((count > 0).then_some(line));
+    };
+
+    let total = cx.view.series.total();
+    for (name, stage) in STAGES {
+        let count = total.reached(stage);
+        let at = |percent| total.percentile(percent, stage).map_or("-".to_owned(), text::micros);
+        row(name, count, &noun(&count, "command"), &PERCENTS.map(u64::from).map(at), "");
+    }
+    let untimed = total.committed() - total.timed(Stage::Commit(None));
+    row("untimed", untimed, &noun(&untimed, "commit"), &[], "open in a pause, or begun unseen");
+
+    let furthest = cx.view.furthest_replica();
+    let Counters { components, chain_depth, .. } = &cx.view.replica(furthest).counters;
     let mut sizes = Histogram::new_from(chain_depth);
     for (size, count) in components {
         sizes.record_n(*size, *count).expect("a histogram that can grow accepts any size");
     }
-    let latency = |name, values: &Histogram<u64>| {
-        row(theme, name, values, &noun(&values.len(), "command"), None)
-    };
-    let steps = format!("{} at {at}", noun(&chain_depth.len(), "step"));
-    let style = theme.heading();
-    let mut heading = vec![number("count", NAME + COUNT, style), cell("", COUNTED, style)];
-    heading.extend(["p50", "p90", "p99", "max"].map(|name| number(name, VALUE, style)));
-    let mut lines = vec![
-        Line::from(heading),
-        latency("commit latency", &total.commit_latency),
-        latency("  fast path", &total.commit_latency_by_path[Path::Fast as usize]),
-        latency("  slow path", &total.commit_latency_by_path[Path::Slow as usize]),
-        latency("execute latency", &total.execute_latency),
-        row(theme, "component size", &sizes, &noun(&sizes.len(), "component"), Some("instances")),
-        row(theme, "chain depth", chain_depth, &steps, Some("components")),
-    ];
-    let untimed = cx.view.series.untimed;
-    if untimed > 0 {
-        let why =
-            format!(" {}: open in a pause, or simulated without delay", noun(&untimed, "command"));
-        let count = number(&text::brief(untimed, COUNT), COUNT, theme.text());
-        lines.insert(
-            5,
-            Line::from(vec![
-                cell("untimed", NAME, theme.text()),
-                count,
-                Span::styled(why, theme.dim()),
-            ]),
-        );
+    let steps = format!("{} at {furthest}", noun(&chain_depth.len(), "step"));
+    for (name, values, counted, unit) in [
+        ("component size", &sizes, noun(&sizes.len(), "component"), " instances"),
+        ("chain depth", chain_depth, steps, " components"),
+    ] {
+        let at = |percent: u8| values.value_at_percentile(percent.into()).to_string();
+        row(name, values.len(), &counted, &PERCENTS.map(at), unit);
     }
     lines
 }
 
-/// Returns one row. Values without a `unit` are times.
-fn row(
-    theme: Theme,
-    name: &str,
-    values: &Histogram<u64>,
-    counted: &str,
-    unit: Option<&str>,
-) -> Line<'static> {
-    let style = if values.is_empty() { theme.dim() } else { theme.text() };
-    let at = |quantile| match unit {
-        _ if values.is_empty() => "-".to_owned(),
-        Some(_) => values.value_at_quantile(quantile).to_string(),
-        None => text::micros(values.value_at_quantile(quantile)),
-    };
-    let mut spans = vec![
-        cell(name, NAME, theme.text()),
-        number(&text::brief(values.len(), COUNT), COUNT, style),
-        cell(&format!(" {counted}"), COUNTED, theme.dim()),
-    ];
-    spans.extend([0.5, 0.9, 0.99, 1.0].map(|quantile| number(&at(quantile), VALUE, style)));
-    spans.extend(unit.map(|unit| Span::styled(format!(" {unit}"), theme.dim())));
-    Line::from(spans)
-}
+const PERCENTS: [u8; 4] = [50, 90, 99, 100];
 
 /// The widths of the columns. With the longest unit, they fill a terminal of 80 columns.
 const NAME: usize = 16;

@@ -4,7 +4,7 @@ use epaxos_protocol::instance::Phase;
 use epaxos_screens::glyphs::BARS;
 use epaxos_screens::theme::Theme;
 use ratatui::buffer::Cell;
-use ratatui::style::Color;
+use ratatui::style::{Color, Modifier};
 
 use crate::user::User;
 
@@ -40,10 +40,11 @@ impl Dashboard {
             let has = |line: &&str| starts.iter().any(|start| line.starts_with(start));
             from + lines[from..].iter().position(has).expect(&text)
         };
-        let commands = row(0, &["├ commands", "│ commands"]);
-        let latency = row(commands, &["├ latency"]);
+        let commands = row(0, &["│ ● answers"]);
+        let latency = row(commands, &["├"]);
         let work = row(latency + 1, &["├"]);
-        let has_titles = text.contains("┌ Charts");
+        // With a row of sums, the marks have a row of their own.
+        let has_two = text.contains("│ all ") && lines[work + 1].starts_with("│ R0");
         let buffer = user.buffer();
         let cells: Vec<_> = buffer.content.chunks(buffer.area.width.into()).collect();
         let chart = |rows: &[&[Cell]]| Chart {
@@ -51,12 +52,9 @@ impl Dashboard {
         };
         Self {
             commands: chart(&cells[commands + 1..latency]),
-            latency: chart(&cells[latency + 1..work - 1 - usize::from(has_titles)]),
+            latency: chart(&cells[latency + 1..work - 1 - usize::from(has_two)]),
             marks: lines[work - 1].chars().skip(LEFT).collect(),
-            table: lines[work + usize::from(has_titles)..]
-                .iter()
-                .map(ToString::to_string)
-                .collect(),
+            table: lines[work..].iter().map(ToString::to_string).collect(),
         }
     }
 
@@ -113,6 +111,24 @@ impl Chart {
         let eighths = self.eighths(column);
         [theme.phase(Phase::PreAccepted), theme.phase(Phase::Accepted), theme.bad()]
             .map(|style| eighths.iter().filter(|colour| Some(**colour) == style.fg).count())
+    }
+
+    /// Returns what stands above the scale of a column, such as `↑38`.
+    pub fn overflow(&self, column: usize) -> Option<String> {
+        let row = &self.rows[self.row_of("↑", column)?][LEFT + column + 1..];
+        let symbols = row.iter().map(Cell::symbol);
+        Some(symbols.take_while(|symbol| symbol.chars().all(|c| c.is_ascii_digit())).collect())
+    }
+
+    /// Whether a dot or a word covers a part of a column.
+    pub fn is_covered(&self, column: usize) -> bool {
+        let is_sign = |symbol: &str| !BARS.contains(&symbol) && !["_", "┊"].contains(&symbol);
+        // The spaces of a label are bold.
+        let is_label = |row: &[Cell]| {
+            row[LEFT + column].modifier.contains(Modifier::BOLD)
+                && row[LEFT + column].symbol() == " "
+        };
+        self.rows.iter().any(|row| is_sign(row[LEFT + column].symbol()) || is_label(row))
     }
 
     /// Returns how many rows are below a symbol.
