@@ -137,7 +137,7 @@ fn render_answers(frame: &mut Frame, chart: Rect, scale: Scale, axis: &TimeAxis,
     // The newest stall has the first claim to the row of the labels.
     for stall in cx.view.series.stalls().rev() {
         let seconds = micros(stall.start).div_ceil(1_000_000)..=stall.end.as_secs();
-        let mut shown = seconds.filter(|second| axis.seconds().contains(second)).peekable();
+        let mut shown = axis.seconds().filter(|second| seconds.contains(second)).peekable();
         let Some(first) = shown.peek().map(|second| axis.middle(*second)) else { continue };
         let label = label(&stall);
         let x = first.min(chart.right().saturating_sub(offers::columns(&label))).max(chart.x);

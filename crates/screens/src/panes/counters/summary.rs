@@ -1,6 +1,7 @@
 //! The counters of messages in few rows. The rows always add up to all messages.
 
 use crate::draw::counts;
+use epaxos_core::observe::series::Series;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::message::MessageKind;
 
@@ -25,7 +26,8 @@ pub(super) fn rows(view: &View, kinds: &[MessageKind], height: usize) -> Vec<Sum
     let mut pairs: Vec<Pair> = own.map(|kind| (*kind, reply(*kind))).collect();
     let mut others = Vec::new();
     if pairs.len() > height {
-        let mut seconds = (0..=view.series.last_second()).rev();
+        let last = view.series.last_second();
+        let mut seconds = (last.saturating_sub(Series::SECONDS_KEPT)..=last).rev();
         let latest = seconds.find(|second| view.series.tally(*second).is_some()).unwrap_or(0);
         // The second of the latest step may have only begun.
         let recent = [latest, latest.saturating_sub(1)].map(|second| view.series.tally(second));

@@ -147,6 +147,18 @@ fn the_axis_goes_on_while_a_client_waits_without_a_step() {
 }
 
 #[test]
+fn a_frame_does_not_visit_each_second_of_a_long_stall() {
+    let recovery = ["pause", "put x 1 @R1", "step", "crash R1", "run", "sleep 9s"];
+    let lines = [&recovery[..], &["hold kind=PreAccept", "put y 1"]].concat();
+    let mut user = after(ClusterConfig::new(5), &lines, SMALL);
+    user.tick(0);
+    user.tick(1_000_000_000_000);
+    assert_shows(&user, &["no answer for 1000000000000s"]);
+    user.press("1");
+    assert_shows(&user, &[" more "]);
+}
+
+#[test]
 fn few_commands_count_the_whole_run() {
     let mut viewer = Viewer::new(5, SMALL, &["delay 1ms", "put x 1"]);
     viewer.watch(12);
