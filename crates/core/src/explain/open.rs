@@ -69,7 +69,7 @@ impl Obstacle {
         };
         let id = replica.waits_for(own).or_else(|| first_uncommitted(evidence, *at, own))?;
         // The others know a decision that this replica lacks.
-        let observer = evidence.decision(id).map(|_| *at);
+        let observer = evidence.decision(id).is_some().then_some(*at);
         Some(Self {
             brief: format!("{id} ({})", cause(evidence, id, *at)?),
             question: Question { about: About::Instance(id), observer },

@@ -208,12 +208,20 @@ impl Series {
     /// Returns the recent long periods in which clients waited and none got an answer. The last one may still
     /// go on.
     pub fn stalls(&self) -> impl DoubleEndedIterator<Item = Range<Duration>> {
-        let open = self.clients.stall_until(self.present(), &self.clock);
-        self.clients.stalls.iter().cloned().chain(open.filter(|_| !self.is_skipping))
+        // Skipped steps may have answers.
+        let open = if self.is_skipping {
+            None
+        } else {
+            self.clients.stall_until(self.present(), &self.clock)
+        };
+        self.clients.stalls.iter().cloned().chain(open)
     }
 
     pub(crate) fn oldest_call(&self) -> Option<&Call> {
-        self.clients.by_age.first().map(|(_, call)| call).filter(|_| !self.is_skipping)
+        if self.is_skipping {
+            return None;
+        }
+        self.clients.by_age.first().map(|(_, call)| call)
     }
 }
 
@@ -341,7 +349,9 @@ impl Series {
             }
         });
         // Skipped steps may have answers.
-        self.clients.quiet_since.take_if(|_| self.is_skipping);
+        if self.is_skipping {
+            self.clients.quiet_since = None;
+        }
         self.add_input(entry);
         let mut messages = 0;
         for effect in &step.effects {
@@ -349,12 +359,9 @@ impl Series {
                 Effect::Event(event) => self.add_event(event, step),
                 Effect::Reply(reply) => {
                     let measured = self.clients.answer(step, reply, &self.clock);
-                    self.reach(
-                        Stage::Answer,
-                        step.replica,
-                        1,
-                        measured.filter(|_| !entry.inferred),
-                    );
+                    // The times of another implementation are unknown.
+                    let measured = if entry.inferred { None } else { measured };
+                    self.reach(Stage::Answer, step.replica, 1, measured);
                 }
                 Effect::Send(envelope) => match self.open.get_mut(&envelope.message.instance()) {
                     Some(open) => open.messages += 1,
@@ -446,7 +453,7 @@ impl Series {
         let has_run =
             |time: &Duration| self.paused_at.is_none_or(|at| self.clock.now().since(at) > *time);
         let measured = measured.filter(has_run);
-        let latency = measured.map(|time| three_digits(self.clock.convert(time).as_micros()));
+        let latency = measured.map(|time| three_digits(self.clock.convert(time)));
         self.count(|tally| tally.add_commands(stage, count, latency));
         let rounded =
             measured.and_then(|time| ((time.as_micros() + 500) / 1000 * 1000).try_into().ok());

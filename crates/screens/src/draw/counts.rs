@@ -25,10 +25,14 @@ pub fn led(view: &View) -> Counts {
     with_sum(view, |id| view.series.led_by(id))
 }
 
-/// Returns the messages of these kinds that were sent, and those that were received.
-pub fn messages(view: &View, kinds: &[MessageKind]) -> [Counts; 2] {
-    let sum = |counts: &[u64]| kinds.iter().map(|kind| counts[kind.index()]).sum();
-    [of(view, |own| sum(&own.sends)), of(view, |own| sum(&own.receives))]
+/// Returns the messages of these kinds that were sent.
+pub fn sent(view: &View, kinds: &[MessageKind]) -> Counts {
+    of(view, |own| kinds.iter().map(|kind| own.sends[kind.index()]).sum())
+}
+
+/// Returns those that were received.
+pub fn received(view: &View, kinds: &[MessageKind]) -> Counts {
+    of(view, |own| kinds.iter().map(|kind| own.receives[kind.index()]).sum())
 }
 
 /// Returns the kinds that have occurred. A monitor that has attached later may see only an arrival.
@@ -62,7 +66,8 @@ pub fn text(count: Option<u64>, columns: usize) -> String {
 
 fn with_sum(view: &View, count: impl Fn(ReplicaId) -> Option<u64>) -> Counts {
     let is_seen = |id| view.replica(id).steps > 0 || view.replica(id).unreachable.is_none();
-    let mut counts: Counts = view.ids().map(|id| count(id).filter(|_| is_seen(id))).collect();
+    let mut counts: Counts =
+        view.ids().map(|id| if is_seen(id) { count(id) } else { None }).collect();
     counts.insert(0, counts.iter().flatten().copied().reduce(|sum, count| sum + count));
     counts
 }

@@ -79,8 +79,10 @@ impl Pane for ChartsPane {
 pub(crate) fn position_at(at: Position, pane: Rect, cx: &Context) -> Option<u64> {
     let lines = Figures::of(cx).lines(pane.width.saturating_sub(MARGINS));
     let (_, [_, _, commands, _, latency, labels, ..]) = layout(pane, lines.len(), cx);
-    let is_hit = [commands, latency, labels].iter().any(|area| area.contains(at));
-    TimeAxis::new(commands, cx).steps_at(at.x).filter(|_| is_hit)
+    if ![commands, latency, labels].iter().any(|area| area.contains(at)) {
+        return None;
+    }
+    TimeAxis::new(commands, cx).steps_at(at.x)
 }
 
 /// Returns the rows of the table, and the parts of the pane from its upper edge to its lower one.

@@ -50,7 +50,8 @@ impl Pane for CountersPane {
 
 /// Returns the fullest form that fits into an area. Each form counts every message.
 fn lines(cx: &Context, area: Rect) -> Vec<Line<'static>> {
-    let (width, height) = (usize::from(area.width), usize::from(area.height));
+    let width = usize::from(area.width);
+    let height = usize::from(area.height);
     let kinds = counts::kinds(&cx.view);
     if kinds.is_empty() {
         return vec![Line::styled(" No messages yet.", cx.theme().dim())];
@@ -93,13 +94,17 @@ fn by_replica(
     };
     let mut lines = vec![heading];
     for kind in kinds {
-        let [sends, receives] = counts::messages(&cx.view, &[*kind]);
+        let sends = counts::sent(&cx.view, &[*kind]);
         let mut sent =
             row(cell(&format!(" {kind}"), KIND, kind_style(theme, *kind)), "sent", sends);
         sent.push_span(history(cx, *kind, room));
         lines.push(sent);
         if has_received {
-            lines.push(row(cell("", KIND, theme.text()), "received", receives));
+            lines.push(row(
+                cell("", KIND, theme.text()),
+                "received",
+                counts::received(&cx.view, &[*kind]),
+            ));
         }
     }
     lines

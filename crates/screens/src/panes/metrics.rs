@@ -79,7 +79,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let mut lines = histograms::lines(cx);
     lines.extend(clock::remark(cx).map(Line::raw));
     lines.extend([retained(cx), Line::default()]);
-    let [mut left, mut right] = tables(cx, width.min(NUMBER));
+    let [mut left, mut right] = groups(&cx.view).map(|groups| table(groups, width.min(NUMBER), cx));
     if has_two {
         left.resize(left.len().max(right.len()), Line::default());
         for (line, other) in left.iter_mut().zip(right.drain(..)) {
@@ -95,10 +95,11 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     let mut lines = figures::as_text(cx);
     lines.extend(clock::remark(cx));
-    let rows = groups(&cx.view).into_iter().flatten().flat_map(|(_, rows)| rows);
+    let groups: Vec<_> = groups(&cx.view).into_iter().flatten().collect();
+    let rows = groups.iter().flat_map(|(_, rows)| rows);
     let digits = rows.filter_map(|(_, counts)| counts[0]).fold(0, u64::max).to_string().len();
     let mut tables = vec![Line::default()];
-    tables.extend(self::tables(cx, (digits + 2).max(NUMBER_MIN - 1)).into_iter().flatten());
+    tables.extend(table(groups, (digits + 2).max(NUMBER_MIN - 1), cx));
     tables.extend([Line::default()].into_iter().chain(histograms::lines(cx)));
     lines.extend(plain(&tables).lines().map(str::to_owned));
     if cx.view.conditions.topology.is_some() {
@@ -134,15 +135,14 @@ type Group = (&'static str, Vec<Row>);
 fn groups(view: &View) -> [Vec<Group>; 2] {
     let row =
         |name: &str, count: &dyn Fn(&Counters) -> u64| (name.to_owned(), counts::of(view, count));
-    let messages = |by_kind: fn(&Counters) -> &[u64]| {
-        let kinds =
-            MessageKind::ALL.map(|kind| row(kind.name(), &|own| by_kind(own)[kind.index()]));
-        kinds.into_iter().chain([row("total", &|own| by_kind(own).iter().sum())]).collect()
+    let messages = |count: fn(&View, &[MessageKind]) -> Counts| {
+        let kinds = MessageKind::ALL.map(|kind| (kind.name().to_owned(), count(view, &[kind])));
+        kinds.into_iter().chain([("total".to_owned(), count(view, &MessageKind::ALL))]).collect()
     };
     let work = vec![
         ("commands", vec![("led".to_owned(), counts::led(view))]),
-        ("messages sent", messages(|counters| &counters.sends)),
-        ("messages received", messages(|counters| &counters.receives)),
+        ("messages sent", messages(counts::sent)),
+        ("messages received", messages(counts::received)),
     ];
 
     let names = view.replicas[0].counters.plain().map(|(name, _)| name);
@@ -166,9 +166,9 @@ fn groups(view: &View) -> [Vec<Group>; 2] {
 }
 
 /// Formats the groups with numbers of this width. It leaves out the rows of zeros.
-fn tables(cx: &Context, width: usize) -> [Vec<Line<'static>>; 2] {
+fn table(groups: Vec<Group>, width: usize, cx: &Context) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    let table = |(name, mut rows): Group| {
+    let of_group = |(name, mut rows): Group| {
         rows.retain(|(_, counts)| counts[0] != Some(0));
         let heading =
             iter::once(cell(name, NAMES, theme.heading())).chain(counts::headings(cx, width));
@@ -178,7 +178,7 @@ fn tables(cx: &Context, width: usize) -> [Vec<Line<'static>>; 2] {
         };
         (!rows.is_empty()).then(|| heading.collect()).into_iter().chain(rows.into_iter().map(line))
     };
-    groups(&cx.view).map(|groups| groups.into_iter().flat_map(table).collect())
+    groups.into_iter().flat_map(of_group).collect()
 }
 
 /// The width of the names.

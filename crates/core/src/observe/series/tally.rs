@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::time::Duration;
 
 use crate::observe::causality::EntryId;
 use epaxos_protocol::instance::Path;
@@ -146,7 +147,7 @@ fn add_each(sums: &mut [u64], counts: &[u64]) {
     }
 }
 
-pub(super) fn three_digits(micros: u128) -> u64 {
-    let micros = u64::try_from(micros).unwrap_or(u64::MAX);
+pub(super) fn three_digits(latency: Duration) -> u64 {
+    let micros = u64::try_from(latency.as_micros()).unwrap_or(u64::MAX);
     micros - micros % 10_u64.pow(micros.max(1).ilog10().saturating_sub(2))
 }

@@ -178,7 +178,9 @@ impl Context {
         self.record_branch_events();
         let output = output?;
         // No step shows the idle end of a sleep.
-        if let (ScriptCommand::Sleep { duration }, false) = (command, paused) {
+        if let ScriptCommand::Sleep { duration } = command
+            && !paused
+        {
             let idle = before.saturating_add(*duration).saturating_sub(self.view.series.present());
             self.view.series.wait(idle, self.view.conditions.slow);
         }

@@ -91,7 +91,7 @@ impl<'a> Figures<'a> {
         if has_span {
             rate.spans.insert(0, period(&self.last_seconds(), theme));
         }
-        let waiting = view.series.waiting().filter(|_| !view.config.external);
+        let waiting = if view.config.external { None } else { view.series.waiting() };
         let waiting = waiting.map_or("?".to_owned(), |count| count.to_string());
         let mut parts = vec![rate, figure(waiting, " waiting")];
         if let Some(obstacle) = &self.obstacle {

@@ -131,7 +131,9 @@ fn headings(
             Span::styled(format!("● {dot} {peak}"), dots),
             Span::styled(format!("  ■ {bar}"), theme.phase(Phase::Committed)),
         ]);
-        line.extend(medians.iter().filter(|_| has_medians).cloned());
+        if has_medians {
+            line.extend(medians.iter().cloned());
+        }
         line.extend(is_logarithmic.then(|| Span::styled(logarithmic, theme.dim())));
         line
     };

@@ -22,8 +22,22 @@ pub enum Rows {
     Both,
 }
 
-/// A heading, and the cells in the order of [`counts::Counts`].
-type Column = (Span<'static>, Vec<Span<'static>>);
+/// The messages of one kind, or of several.
+struct Column {
+    heading: Span<'static>,
+    /// In the order of [`counts::Counts`].
+    cells: Vec<Span<'static>>,
+    /// With the space before the column.
+    width: usize,
+}
+
+impl Column {
+    fn new(heading: Span<'static>, kinds: &[MessageKind], cx: &Context) -> Self {
+        let cells = message_cells(kinds, cx);
+        let width = text::column(cells.iter().chain([&heading]).map(|cell| &cell.content), 0);
+        Self { heading, cells, width }
+    }
+}
 
 /// Draws the table, and returns the headings of the messages.
 pub fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'static> {
@@ -39,24 +53,24 @@ pub fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'
 
     let room = usize::from(area.width).saturating_sub(NAME + led_width + 1);
     let columns = message_columns(room, cx);
-    let spare = room.saturating_sub(columns.iter().map(width).sum());
+    let spare = room.saturating_sub(width(&columns));
     let gap = (spare.saturating_sub(BAR_MIN) / (columns.len() + BAR_SHARES)).min(GAP_MAX);
     let bar = spare - gap * columns.len();
     let cell =
-        |column: &Column, span: &Span| text::number(&span.content, width(column) + gap, span.style);
+        |column: &Column, span: &Span| text::number(&span.content, column.width + gap, span.style);
 
     // A bar has at most one cell for each command, so that a single one does not fill it.
     let cells = bar.saturating_sub(1).min(BAR_MAX) as u64;
     let most = led[1..].iter().flatten().fold(cells.max(1), |most, count| most.max(*count));
     let line = |row: usize| {
-        let own = led[row].filter(|_| row > 0 && bar >= BAR_MIN).unwrap_or(0);
+        let own = if row > 0 && bar >= BAR_MIN { led[row].unwrap_or(0) } else { 0 };
         let length = usize::try_from((own * cells).div_ceil(most)).unwrap_or(0);
         let mut line = Line::from(vec![
             names[row].clone(),
             text::number(&led_texts[row], led_width, theme.text()),
             text::whole(&format!(" {}", "■".repeat(length)), bar, theme.phase(Phase::Committed)),
         ]);
-        line.extend(columns.iter().map(|column| cell(column, &column.1[row])));
+        line.extend(columns.iter().map(|column| cell(column, &column.cells[row])));
         line
     };
     let replicas = 1..names.len();
@@ -70,34 +84,32 @@ pub fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'
         Rows::Both => replicas.chain([0]).map(line).collect(),
     };
     draw_lines(frame, area, lines);
-    columns.iter().map(|column| cell(column, &column.0)).collect()
+    columns.iter().map(|column| cell(column, &column.heading)).collect()
 }
 
-/// Returns the width of a column with the space before it.
-fn width((heading, cells): &Column) -> usize {
-    text::column(cells.iter().chain([heading]).map(|cell| &cell.content), 0)
+fn width(columns: &[Column]) -> usize {
+    columns.iter().map(|column| column.width).sum()
 }
 
 /// Returns the kinds that have occurred. With less room, the total goes first, and then the rare kinds share
 /// a column.
 fn message_columns(room: usize, cx: &Context) -> Vec<Column> {
     let kinds = counts::kinds(&cx.view);
-    let used = |columns: &[Column]| columns.iter().map(width).sum::<usize>();
     let of_kind = |kind: &MessageKind| {
-        (Span::styled(kind.name(), kind_style(cx.theme(), *kind)), message_cells(&[*kind], cx))
+        Column::new(Span::styled(kind.name(), kind_style(cx.theme(), *kind)), &[*kind], cx)
     };
     let mut columns: Vec<_> = kinds.iter().map(of_kind).collect();
-    columns.push(("total".into(), message_cells(&kinds, cx)));
-    if used(&columns) + columns.len() + 2 * BAR_MIN > room {
+    columns.push(Column::new("total".into(), &kinds, cx));
+    if width(&columns) + columns.len() + 2 * BAR_MIN > room {
         columns.pop();
     }
     for kept in (0..kinds.len().saturating_sub(1)).rev() {
-        if used(&columns) <= room {
+        if width(&columns) <= room {
             break;
         }
         columns.truncate(kept);
         let heading = format!("{} more", kinds.len() - kept);
-        columns.push((heading.into(), message_cells(&kinds[kept..], cx)));
+        columns.push(Column::new(heading.into(), &kinds[kept..], cx));
     }
     columns
 }
@@ -105,7 +117,8 @@ fn message_columns(room: usize, cx: &Context) -> Vec<Column> {
 /// Returns `sent/received` for each row, with the slashes one below the other.
 fn message_cells(kinds: &[MessageKind], cx: &Context) -> Vec<Span<'static>> {
     let shown = |count: &Option<u64>| counts::text(*count, DIGITS + 1);
-    let [sent, received] = counts::messages(&cx.view, kinds);
+    let sent = counts::sent(&cx.view, kinds);
+    let received = counts::received(&cx.view, kinds);
     let width = text::column(received.iter().map(shown), 1) - 1;
     let cell = |(sent, received): (&Option<u64>, _)| {
         let is_zero = sent.max(received) == &Some(0);

@@ -16,8 +16,8 @@ pub(super) struct SummaryRow {
 /// A kind, and its reply if that shares its row.
 type Pair = (MessageKind, Option<MessageKind>);
 
-/// Returns at most `height` rows for these kinds. If the
-/// rows are too few, replies join their requests, and then the kinds that were not just sent share the last row.
+/// Returns at most `height` rows for these kinds. If the rows are too few, replies join their requests, and
+/// then the kinds that were not just sent share the last row.
 pub(super) fn rows(view: &View, kinds: &[MessageKind], height: usize) -> Vec<SummaryRow> {
     let is_folded = kinds.len() > height;
     let reply = |kind| reply_to(kind).filter(|reply| is_folded && kinds.contains(reply));
@@ -37,7 +37,7 @@ pub(super) fn rows(view: &View, kinds: &[MessageKind], height: usize) -> Vec<Sum
         others = pairs.split_off(height.saturating_sub(1));
         pairs.sort_by_key(|(kind, _)| kind.index());
     }
-    let sent = |kinds: &[MessageKind]| counts::messages(view, kinds)[0][0];
+    let sent = |kinds: &[MessageKind]| counts::sent(view, kinds)[0];
     let count = |kind| counts::text(sent(&[kind]), if is_folded { 4 } else { 6 });
     let row = |(kind, reply): Pair| match reply {
         Some(reply) => SummaryRow {

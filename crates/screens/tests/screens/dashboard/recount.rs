@@ -382,7 +382,7 @@ fn check_cause(run: &TimedRun, words: &str, count: &Recount) {
     if 2 * down.len() > view.replicas.len() {
         assert!(cause == "no majority", "{words}");
     } else if cause != "no majority" || view.conditions.cuts.is_empty() {
-        let expected = leader.filter(|_| count.undecided.contains(instance));
+        let expected = if count.undecided.contains(instance) { leader } else { None };
         assert_eq!(cause.strip_suffix(" is down"), expected.map(ToString::to_string).as_deref());
     }
 }
