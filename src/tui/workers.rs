@@ -131,7 +131,8 @@ impl Workers {
                 }
                 if last_report.elapsed() > PROGRESS_INTERVAL {
                     last_report = Instant::now();
-                    let advice = SLOW_BUILD.map(|it| format!("; {it}")).unwrap_or_default();
+                    let advice = search.goal().advice().or(SLOW_BUILD.map(str::to_owned));
+                    let advice = advice.map(|advice| format!("; {advice}")).unwrap_or_default();
                     let message = format!(
                         "searching for {}: {}; use cancel to stop{advice}",
                         search.goal(),

@@ -152,6 +152,20 @@ impl Goal {
         self.phases.is_empty() && !self.noop && !self.violation
     }
 
+    /// Returns advice for a word that names nothing in an event. Only a key or a phrase of the trace can
+    /// contain it, so a search will probably be in vain.
+    pub fn advice(&self) -> Option<String> {
+        let names = query::words();
+        let is_name = |word: &str| {
+            // Replicas, instances and messages have a number.
+            word.contains(char::is_numeric)
+                || names.iter().any(|name| name.contains(word) || word.starts_with(name.as_str()))
+        };
+        let mut wanted = self.words.iter().filter(|word| !word.starts_with('!'));
+        let word = wanted.find(|word| !is_name(&word.to_lowercase()))?;
+        Some(format!("\"{word}\" names no event; for a conflict, search for path=slow"))
+    }
+
     /// Returns the replicas that lead the named instances.
     pub fn replicas(&self) -> impl Iterator<Item = ReplicaId> {
         self.phases.iter().map(|(id, _)| id.replica)
@@ -239,6 +253,17 @@ mod tests {
             [("", "abc", 3), ("abc", "abc", 0), ("violations", "violation", 1), ("slwo", "slow", 2)]
         {
             assert_eq!((distance(one, other), distance(other, one)), (far, far), "{one} {other}");
+        }
+    }
+
+    #[test]
+    fn a_word_that_names_no_event_gets_advice() {
+        let advice = |text| Goal::parse(text).unwrap().advice();
+        for text in ["conflict", "path=fast Banana"] {
+            assert!(advice(text).expect(text).ends_with("path=slow"));
+        }
+        for text in ["path=slow", "crashes", "R0.1", "pre", "noop", "!banana"] {
+            assert_eq!(advice(text), None, "{text}");
         }
     }
 

@@ -4,8 +4,11 @@
 //! with timers, losses and crashes. If this fails, it tries random runs, and shortens the one that
 //! it finds. A search for a violation starts with random runs. They also contain proposals and,
 //! from an empty cluster, all faults of [`simulation`].
+//!
+//! A state is a copy of all replicas, so the search keeps only the action that leads to each one, and
+//! repeats these actions when it examines the state.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -45,11 +48,14 @@ pub struct ScheduleSearch {
     start: SearchState,
     checker: Checker,
     stage: SearchStage,
-    frontier: VecDeque<(u32, SearchState)>,
-    /// Each visited state: the index of the state before it, and the step between the two.
-    visited: Vec<(u32, Option<ReplayStep>)>,
+    /// The states in the order of their discovery: the index of the state before each, and the action
+    /// between the two. The start has none.
+    visited: Vec<Option<(usize, ScheduledAction)>>,
     known: BTreeSet<u64>,
-    tried: u64,
+    /// How many of the visited states were examined.
+    tried: usize,
+    /// The state before the last examined one, with its index. The next one often follows it too.
+    parent: Option<(usize, SearchState)>,
 }
 
 /// The current method.
@@ -95,7 +101,7 @@ pub enum SearchOutcome {
         /// The violation, if the search was for one.
         wrong: Option<String>,
     },
-    /// No run that reaches the goal was found.
+    /// No run that reaches the goal was found within the limits of the search.
     Nothing,
 }
 
@@ -131,7 +137,7 @@ impl ScheduleSearch {
                 (true, true) => SearchStage::Simulated(0),
             },
             goal,
-            frontier: VecDeque::new(),
+            parent: None,
             visited: Vec::new(),
             known: BTreeSet::new(),
             tried: 0,
@@ -148,7 +154,7 @@ impl ScheduleSearch {
 
     /// Describes the progress.
     pub fn progress(&self) -> String {
-        let states = || counted(self.visited.len(), "state");
+        let states = || counted(self.tried, "state");
         match self.stage {
             SearchStage::Deliveries => format!("{}, deliveries only", states()),
             SearchStage::Faults => format!("{}, with faults", states()),
@@ -158,8 +164,8 @@ impl ScheduleSearch {
 
     fn begin(&mut self) {
         self.known = BTreeSet::from([self.start.hash()]);
-        self.visited = vec![(0, None)];
-        self.frontier = VecDeque::from([(0, self.start.clone())]);
+        self.visited = vec![None];
+        self.parent = None;
         self.tried = 0;
     }
 
@@ -186,18 +192,16 @@ impl ScheduleSearch {
                 }
                 continue;
             }
-            let Some((index, state)) =
-                self.frontier.pop_front().filter(|_| self.tried < STATES_MAX)
-            else {
+            if self.tried == self.visited.len() {
                 self.stage = match self.stage {
                     SearchStage::Deliveries => SearchStage::Faults,
                     _ => SearchStage::Random(0),
                 };
                 self.begin();
                 continue;
-            };
+            }
             self.tried += 1;
-            if let Some(found) = self.expand(index, &state) {
+            if let Some(found) = self.expand(self.tried - 1) {
                 return Some(found);
             }
         }
@@ -205,38 +209,49 @@ impl ScheduleSearch {
     }
 
     /// Examines all successors of a state.
-    fn expand(&mut self, index: u32, state: &SearchState) -> Option<SearchOutcome> {
+    fn expand(&mut self, index: usize) -> Option<SearchOutcome> {
+        let state = self.state(index);
         for action in state.actions(self.stage == SearchStage::Faults) {
             let mut next = state.clone();
             let Some(step) = next.perform(&action) else { continue };
-            let replay_step = ReplayStep::of(&step);
             if self.goal.is_met(&entry(step, &next), &next.replicas, &self.empty_view) {
-                let mut steps = vec![replay_step];
-                steps.extend(self.steps_to(index));
-                steps.reverse();
+                let mut actions = self.actions_to(index);
+                actions.push(action);
+                let (_, steps) = self.play(&actions)?;
                 let among = match self.stage {
                     SearchStage::Deliveries => ShortestAmong::Deliveries,
                     _ => ShortestAmong::Faults,
                 };
                 return Some(SearchOutcome::Run { steps, shortest: Some(among), wrong: None });
             }
-            if self.visited.len() < STATES_KEPT_MAX && self.known.insert(next.hash()) {
-                let place = u32::try_from(self.visited.len()).ok()?;
-                self.visited.push((index, Some(replay_step)));
-                self.frontier.push_back((place, next));
+            if self.visited.len() < STATES_MAX && self.known.insert(next.hash()) {
+                self.visited.push(Some((index, action)));
             }
         }
         None
     }
 
-    /// Returns the steps that lead to a state, the last one first.
-    fn steps_to(&self, mut index: u32) -> Vec<ReplayStep> {
-        let mut steps = Vec::new();
-        while let Some((before, Some(step))) = self.visited.get(index as usize) {
-            steps.push(step.clone());
+    /// Builds a visited state again.
+    fn state(&mut self, index: usize) -> SearchState {
+        let Some((before, action)) = &self.visited[index] else { return self.start.clone() };
+        let parent = match self.parent.take() {
+            Some((kept, parent)) if kept == *before => parent,
+            _ => self.start.after(&self.actions_to(*before)),
+        };
+        let state = parent.after(std::slice::from_ref(action));
+        self.parent = Some((*before, parent));
+        state
+    }
+
+    /// Returns the actions that lead to a visited state.
+    fn actions_to(&self, mut index: usize) -> Vec<ScheduledAction> {
+        let mut actions = Vec::new();
+        while let Some((before, action)) = &self.visited[index] {
+            actions.push(action.clone());
             index = *before;
         }
-        steps
+        actions.reverse();
+        actions
     }
 
     /// Tries one random run.
@@ -450,6 +465,14 @@ impl SearchState {
         })
     }
 
+    fn after(&self, actions: &[ScheduledAction]) -> Self {
+        let mut state = self.clone();
+        for action in actions {
+            state.perform(action);
+        }
+        state
+    }
+
     /// Performs an action, if it is possible.
     fn perform(&mut self, action: &ScheduledAction) -> Option<Step> {
         let host = |id: ReplicaId| self.replicas.host(id);
@@ -530,10 +553,7 @@ fn entry(step: Step, state: &SearchState) -> Arc<Entry> {
 }
 
 /// How many states each breadth-first stage examines.
-const STATES_MAX: u64 = 100_000;
-
-/// How many states are remembered.
-const STATES_KEPT_MAX: usize = 200_000;
+const STATES_MAX: usize = 100_000;
 
 /// How many random runs are tried.
 const RUNS_MAX: u64 = 200_000;

@@ -40,7 +40,7 @@ impl Context {
             return Ok(());
         }
         let as_text = as_text(&goal);
-        self.notify(format!("searching for {goal}{as_text}"), Severity::Plain);
+        self.notify(with_advice(format!("searching for {goal}{as_text}"), &goal), Severity::Plain);
         let live = self.timeline.replay.is_none();
         self.jobs.search = Some(ActiveSearch { goal, from, live, cancelled: Arc::default() });
         self.feedback.effects.push(UiEffect::Find);
@@ -110,7 +110,8 @@ impl Context {
         let disturbs = is_user_busy || moved;
         let ActiveSearch { goal, from: (from, at), .. } = search;
         let SearchOutcome::Run { steps, shortest, wrong } = outcome else {
-            return self.notify(format!("no schedule found for {goal}"), Severity::Bad);
+            let message = format!("no schedule found for {goal}: the search has reached its limit");
+            return self.notify(with_advice(message, &goal), Severity::Bad);
         };
         let conditions = match self.timeline.run_tree.at(from, at) {
             Ok(cluster) => cluster.view().conditions.clone(),
@@ -152,5 +153,12 @@ fn as_text(goal: &Goal) -> String {
     match words.as_slice() {
         [] => String::new(),
         words => format!(", with {} in the lines of the trace", words.join(" and ")),
+    }
+}
+
+fn with_advice(message: String, goal: &Goal) -> String {
+    match goal.advice() {
+        Some(advice) => format!("{message}; {advice}"),
+        None => message,
     }
 }
