@@ -173,6 +173,15 @@ impl View {
         ReplicaId::all(self.replicas.len())
     }
 
+    /// Checks a replica that a user has named. The error is one sentence.
+    pub fn check_replica(&self, replica: ReplicaId) -> Result<(), String> {
+        if replica.index() < self.replicas.len() {
+            return Ok(());
+        }
+        let last = ReplicaId::from_index(self.replicas.len() - 1);
+        Err(format!("unknown replica {replica}; the cluster has R0 to {last}"))
+    }
+
     /// Returns the speed at which a monitor runs the clocks of its own cluster. Slow motion has nothing to
     /// slow down while only timers are left. A load keeps it, because its rate follows the clocks.
     pub fn pace(&self) -> SlowMotion {

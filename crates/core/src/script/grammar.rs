@@ -1,5 +1,6 @@
 //! The commands and their parser. The prompt, `run`, scenarios and lessons all use it.
 
+pub(super) mod errors;
 mod print;
 #[cfg(test)]
 mod tests;
@@ -98,7 +99,7 @@ pub enum ScriptCommand {
     /// Propose many writes at once, spread over all replicas
     Burst {
         /// Number of writes, 1 to 100000
-        #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
+        #[arg(value_parser = burst_size)]
         count: u32,
         /// Number of keys [default: 10]; percentage of the writes to one shared key [default: 0]
         #[arg(value_name = "keys=K|conflict=P")]
@@ -251,7 +252,7 @@ pub enum ScriptCommand {
     },
     /// Set the random seed for loss, dup, delay and load
     Seed {
-        /// Any number
+        /// Seed, any number
         seed: u64,
     },
     /// Stop a replica; it keeps only its durable state
@@ -361,14 +362,15 @@ impl ScriptCommand {
             Some("watch") => return Self::Watch { words: words.collect() }.checked(),
             _ => {}
         }
-        let parser = match name.as_deref().and_then(syntax) {
-            Some(command) => empty_parser().subcommand(command),
-            None => GRAMMAR.clone(),
+        let name = name.unwrap_or_default();
+        let Some(command) = GRAMMAR.find_subcommand(&name) else {
+            return Err(ParseError(format!("unknown command '{}'", name.escape_debug())));
         };
-        parser
-            .try_get_matches_from(name.into_iter().chain(words))
+        empty_parser()
+            .subcommand(command.clone())
+            .try_get_matches_from(std::iter::once(name).chain(words))
             .and_then(|mut matches| Self::from_arg_matches_mut(&mut matches))
-            .map_err(|error| ParseError(sentence(&error)))?
+            .map_err(|error| ParseError(errors::sentence(command, &error)))?
             .checked()
     }
 
@@ -472,10 +474,7 @@ impl ScriptCommand {
             Self::List { words } => ("list", words),
             _ => return None,
         };
-        Some(operations::parse(name, words).map_err(|error| {
-            let usage = syntax(name).as_mut().map(usage).unwrap_or_default();
-            format!("{error}; usage: {usage}")
-        }))
+        Some(operations::parse(name, words).map_err(|error| errors::with_example(&error, name)))
     }
 
     /// Returns the command that proposes an operation to the current replica.
@@ -511,6 +510,11 @@ impl ScriptCommand {
             .collect()
     }
 
+    /// Returns a valid line for the command with this name, if it takes arguments.
+    pub fn example(name: &str) -> Option<&'static str> {
+        errors::example(name)
+    }
+
     /// Returns the syntax of a command and an explanation of its arguments, or `None` for an
     /// unknown command.
     pub fn explain(name: &str) -> Option<Vec<String>> {
@@ -526,6 +530,11 @@ impl ScriptCommand {
     }
 }
 
+fn burst_size(word: &str) -> Result<u32, &'static str> {
+    let size = word.parse().ok().filter(|size| (1..=100_000).contains(size));
+    size.ok_or("expected a number from 1 to 100000")
+}
+
 fn about(command: &clap::Command) -> String {
     command.get_about().map(ToString::to_string).unwrap_or_default()
 }
@@ -534,21 +543,6 @@ fn about(command: &clap::Command) -> String {
 fn usage(command: &mut clap::Command) -> String {
     let usage = command.render_usage().to_string();
     usage.trim_start_matches("Usage: ").trim().to_owned()
-}
-
-/// Shortens clap's error message to one sentence.
-fn sentence(error: &clap::Error) -> String {
-    let message = error.to_string();
-    let mut paragraphs = message.split("\n\n");
-    let first = paragraphs.next().unwrap_or_default().trim_start_matches("error: ");
-    let first = first.split_whitespace().collect::<Vec<_>>().join(" ");
-    let usage = paragraphs.find_map(|paragraph| paragraph.trim().strip_prefix("Usage: "));
-    match usage {
-        Some(usage) if error.kind() != clap::error::ErrorKind::InvalidSubcommand => {
-            format!("{first}; usage: {usage}")
-        }
-        _ => first.replace("unrecognized subcommand", "unknown command"),
-    }
 }
 
 /// An argument of `batch`.

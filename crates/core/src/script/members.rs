@@ -8,7 +8,6 @@ use crate::control::cluster::Cluster;
 use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
 use crate::control::request::ScriptResult;
 use crate::observe::view::View;
-use crate::script::replicas::check_exists;
 use crate::script::words::At;
 use epaxos_protocol::epoch::{Incarnation, Membership, Standing};
 use epaxos_protocol::host::HostError;
@@ -89,7 +88,7 @@ fn receiver(
     replaced: ReplicaSet,
 ) -> Result<ReplicaId, String> {
     if let Some(at) = named {
-        check_exists(view, at)?;
+        view.check_replica(at)?;
         return match at {
             _ if replaced.contains(at) => {
                 Err(format!("{at} cannot replace itself; ask another replica"))

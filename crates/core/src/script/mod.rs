@@ -14,7 +14,6 @@ pub mod file;
 pub mod grammar;
 pub mod load;
 pub mod members;
-mod replicas;
 pub mod session;
 mod slow;
 pub mod stepping;

@@ -18,7 +18,6 @@ use crate::script::faults::{self, check_rule_count};
 use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
 use crate::script::members;
-use crate::script::replicas::check_exists;
 use crate::script::stepping;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
@@ -137,7 +136,7 @@ impl Session {
     /// Checks that the cluster has all replicas named in a command.
     fn check(&self, view: &View, command: &ScriptCommand) -> Result<(), String> {
         if let Some((_, at)) = command.proposal() {
-            return check_exists(view, at.unwrap_or(self.at));
+            return view.check_replica(at.unwrap_or(self.at));
         }
         let named = match command {
             ScriptCommand::Batch { parts } => {
@@ -162,7 +161,7 @@ impl Session {
             ScriptCommand::Why(question) => question.question()?.replicas(),
             other => faults::named(other),
         };
-        named.into_iter().try_for_each(|replica| check_exists(view, replica))
+        named.into_iter().try_for_each(|replica| view.check_replica(replica))
     }
 
     /// Proposes operations to a replica, as one instance.

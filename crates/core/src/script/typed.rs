@@ -90,6 +90,7 @@ pub(super) fn unknown_command(word: &str) -> String {
             .iter()
             .map(|(name, _)| name.as_str())
             .filter(|name| similarity(name) >= SIMILARITY_MIN)
+            .filter(|name| !FAULTS.contains(name) || is_slip(&typed, name))
             .max_by(|one, other| similarity(one).total_cmp(&similarity(other))),
     };
     let advice = match meant {
@@ -100,6 +101,12 @@ pub(super) fn unknown_command(word: &str) -> String {
         None => String::new(),
     };
     format!("unknown command '{}'{advice}", word.escape_debug())
+}
+
+/// Whether a word begins like a name, and has no other letters. Only such a word gets the suggestion of a
+/// command that does harm: `crahs` means `crash`, and `graph` does not.
+pub fn is_slip(word: &str, name: &str) -> bool {
+    word.chars().next() == name.chars().next() && word.chars().all(|letter| name.contains(letter))
 }
 
 fn is_command(word: &str) -> bool {
@@ -293,3 +300,20 @@ const OPERATION_WORDS_MAX: usize = 6;
 
 /// The least similarity of a word to the command that is suggested for it, from 0 to 1.
 const SIMILARITY_MIN: f64 = 0.6;
+
+/// The commands that disturb the cluster, or delete something.
+const FAULTS: &[&str] = &[
+    "crash",
+    "cut",
+    "del",
+    "delay",
+    "drop",
+    "dup",
+    "hold",
+    "loss",
+    "partition",
+    "replace",
+    "resize",
+    "unreachable",
+    "wipe",
+];

@@ -5,7 +5,7 @@ use crate::observe::count::counted;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::results::{brief, writes};
 use crate::observe::view::View;
-use crate::script::replicas::check_exists;
+use crate::script::grammar::errors::with_example;
 use crate::script::words::At;
 use epaxos_protocol::command::{Listing, Outcome, text};
 use epaxos_protocol::event::Event;
@@ -36,7 +36,7 @@ impl WatchRequest {
                 let At(replica) = at.parse().map_err(|error| format!("'{at}': {error}"))?;
                 Self::Start(prefix.clone(), Some(replica))
             }
-            _ => return Err("too many words; usage: watch [PREFIX|off] [@R]".to_owned()),
+            _ => return Err(with_example("too many words", "watch")),
         })
     }
 
@@ -56,7 +56,7 @@ impl WatchRequest {
             }
             Self::Start(prefix, at) => {
                 let replica = at.unwrap_or(current);
-                check_exists(view, replica)?;
+                view.check_replica(replica)?;
                 Ok(vec![watch.insert(Watch { replica, prefix, next: 0 }).begin_again(view)])
             }
         }

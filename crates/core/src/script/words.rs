@@ -334,7 +334,7 @@ pub fn duration(text: &str) -> Result<Duration, String> {
     match humantime::parse_duration(text) {
         Ok(duration) if duration <= TIME_MAX => Ok(duration),
         Ok(_) => Err("the maximum is one day".to_owned()),
-        Err(error) => Err(format!("{error}; expected a time, such as 200ms or 1s")),
+        Err(_) => Err("expected a time, such as 200ms or 1s".to_owned()),
     }
 }
 

@@ -136,6 +136,10 @@ impl WhatIf {
         change: &StepChange,
     ) -> Result<(), String> {
         let step = self.step(run_tree, at)?;
+        // The cluster of that step counts. It may have had another size than the present one.
+        if let StepChange::Crash(Some(replica)) | StepChange::Add(replica, _) = change {
+            self.changed.view().check_replica(*replica)?;
+        }
         match change {
             StepChange::Drop => {
                 let id = delivered(at, &step)?;

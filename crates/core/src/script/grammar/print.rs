@@ -9,8 +9,9 @@ use epaxos_protocol::id::ReplicaId;
 
 impl fmt::Display for ScriptCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words: Vec<String> = self.words().iter().map(|word| quoted(word)).collect();
-        f.write_str(&words.join(" "))
+        let (name, arguments) = self.words();
+        f.write_str(name)?;
+        arguments.iter().try_for_each(|word| write!(f, " {}", quoted(word)))
     }
 }
 
@@ -26,12 +27,17 @@ fn quoted(word: &str) -> String {
 }
 
 impl ScriptCommand {
-    /// Returns the words of the command. They parse to the same command.
-    fn words(&self) -> Vec<String> {
+    /// Returns the first word of the command.
+    pub fn name(&self) -> &'static str {
+        self.words().0
+    }
+
+    /// Returns the name and the arguments of the command. They parse to the same command.
+    fn words(&self) -> (&'static str, Vec<String>) {
         let ends = |from: &Option<ReplicaId>, to: &Option<ReplicaId>| {
             from.iter().chain(to).map(ToString::to_string).collect::<Vec<_>>()
         };
-        let (name, rest) = match self {
+        match self {
             Self::Put { key, value, to } => {
                 ("put", [key.clone(), value.clone()].into_iter().chain(strings(to)).collect())
             }
@@ -96,8 +102,7 @@ impl ScriptCommand {
             Self::Order => ("order", vec![]),
             Self::Why(question) => ("why", question.written()),
             Self::Help { command } => ("help", command.iter().cloned().collect()),
-        };
-        std::iter::once(name.to_owned()).chain(rest).collect()
+        }
     }
 }
 

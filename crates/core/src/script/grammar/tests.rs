@@ -13,6 +13,11 @@ fn error(line: &str) -> String {
     ScriptCommand::parse(line).expect_err(line).to_string()
 }
 
+/// Returns an error without its example.
+fn reason_for(line: &str) -> String {
+    error(line).split("; for example: ").next().unwrap().to_owned()
+}
+
 #[test]
 fn a_command_prints_as_it_was_typed() {
     for line in [
@@ -100,9 +105,10 @@ fn a_command_with_a_grammar_of_its_own_prints_as_it_was_typed() {
 
 #[test]
 fn an_invalid_line_is_rejected_with_a_reason() {
+    assert_eq!(error("put x"), "put needs the value; for example: put x 1");
     assert_eq!(
-        error("put x"),
-        "the following required arguments were not provided: <VALUE>; usage: put <KEY> <VALUE> [@R|as=CLIENT#N]..."
+        error("partition R0,R1"),
+        "\"R0,R1\" is not a replica, such as R0; for example: partition R0 R1"
     );
     assert_eq!(error("putt x 1"), "unknown command 'putt'; did you mean put?");
     assert_eq!(error("put x 1 R3"), "'R3' is invalid here; did you mean put x 1 @R3?");
@@ -111,7 +117,7 @@ fn an_invalid_line_is_rejected_with_a_reason() {
         "R0-1 names one message; describe future messages, such as kind=Commit"
     );
     for name in ["alice", "alice#", "#7", "~R2#7", "alice#-1", "alice#18446744073709551616"] {
-        let sentence = error(&format!("put x 1 as={name}"));
+        let sentence = reason_for(&format!("put x 1 as={name}"));
         assert!(sentence.ends_with("expected a client and a number, such as as=alice#7"), "{name}");
     }
     assert_eq!(error("put x 1 @R0 @R1"), "a proposal goes to one replica only");
@@ -140,7 +146,7 @@ fn an_invalid_load_is_rejected_with_a_reason() {
         ("load 5/s conflict=101", "is not a percentage from 0 to 100"),
         ("load off conflict=20", "load off takes no further argument"),
     ] {
-        assert!(error(line).ends_with(reason), "{line}: {}", error(line));
+        assert!(reason_for(line).ends_with(reason), "{line}: {}", error(line));
     }
 }
 
@@ -176,15 +182,12 @@ fn dup_accepts_a_percentage_or_messages() {
 
 #[test]
 fn an_invalid_fault_is_rejected_with_a_reason() {
-    assert_eq!(
-        error("loss 101"),
-        "invalid value '101' for '<PERCENT>': \"101\" is not a percentage from 0 to 100"
-    );
+    assert_eq!(reason_for("loss 101"), "\"101\" is not a percentage from 0 to 100");
     assert!(error("loss -1").contains("-1"));
     assert!(error("loss some").contains("\"some\" is not a percentage from 0 to 100"));
     assert_eq!(error("loss 5 R1 R1"), "R1 has no link to itself");
-    assert!(error("loss 5 R1").contains("<TO>"));
-    assert!(error("heal R1").contains("<TO>"));
+    assert!(error("loss 5 R1").contains("needs the receiver of the link"));
+    assert!(error("heal R1").contains("needs the receiver of the link"));
     assert!(error("loss 5 R1 R9").contains("\"R9\" is not a replica, such as R0"));
     assert_eq!(error("delay 5ms R1 R1"), "R1 has no link to itself");
     for reversed in ["delay 40ms..5ms", "delay 5ms..5ms"] {
@@ -204,7 +207,7 @@ fn an_invalid_fault_is_rejected_with_a_reason() {
         "write a link as its two replicas only, such as R0 R3"
     );
     assert!(error("delay 5ms other").contains("nor a description of messages"));
-    assert!(error("seed x").contains("invalid value 'x' for '<SEED>'"));
+    assert!(error("seed x").contains("'x' is not a valid number"));
 }
 
 proptest! {

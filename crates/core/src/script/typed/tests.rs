@@ -129,3 +129,17 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn only_a_slip_gets_the_suggestion_of_a_fault() {
+    let error = |line| ScriptCommand::parse(line).unwrap_err().to_string();
+    for line in
+        ["graph R1", "logs 5", "less", "dump R0-1", "cat R0 R1", "replay R1", "pipe R1", "top"]
+    {
+        assert!(FAULTS.iter().all(|fault| !error(line).contains(fault)), "{}", error(line));
+    }
+    for (line, meant) in [("crahs R1", "crash"), ("dorp R0-1", "drop"), ("partion R0", "partition")]
+    {
+        assert!(error(line).ends_with(&format!("did you mean {meant}?")), "{}", error(line));
+    }
+}
