@@ -304,7 +304,7 @@ impl App {
 
     /// Executes a command of a key, a click or the palette.
     pub(crate) fn execute(&mut self, command: UiCommand) {
-        if !self.context.front_end().offers_name(command.name()) {
+        if !self.context.front_end().offers_key(command) {
             return;
         }
         let is_typed = command == UiCommand::Enter && self.mode == Mode::Prompt;
@@ -370,7 +370,7 @@ impl App {
     /// Whether a command has an effect now. The palette and the hints omit the others.
     pub fn can_execute(&self, command: UiCommand) -> bool {
         let cx = &self.context;
-        if !cx.front_end().offers_name(command.name()) || cx.challenge_excludes(command) {
+        if !cx.front_end().offers_key(command) || cx.challenge_excludes(command) {
             return false;
         }
         if command == UiCommand::Copy {

@@ -1,7 +1,6 @@
 //! The commands of the screen. Keys, clicks, the palette and the prompt execute them.
 
 use crate::ids::Screen;
-use epaxos_core::observe::former_names::Named;
 
 /// A movement of the selection or of the visible part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,17 +146,6 @@ pub enum UiCommand {
 }
 
 impl UiCommand {
-    /// Returns all commands.
-    pub fn all() -> impl Iterator<Item = UiCommand> {
-        NAMES.iter().map(|(command, _)| *command)
-    }
-
-    /// Returns the name of the command at the prompt and in key files.
-    pub fn name(self) -> &'static str {
-        let named = NAMES.iter().find(|(command, _)| *command == self);
-        named.map(|(_, name)| *name).expect("every command has a name")
-    }
-
     /// Whether the user continues with keys afterwards. Then the prompt closes after the typed command.
     pub fn needs_keys(self) -> bool {
         matches!(
@@ -229,137 +217,5 @@ impl UiCommand {
                 | Self::HealLink
                 | Self::HealAll
         )
-    }
-
-    /// Returns the command with this name.
-    pub fn parse(name: &str) -> Option<Self> {
-        let name = Named::KeyCommand.present(name);
-        NAMES.iter().find(|(_, other)| *other == name).map(|(command, _)| *command)
-    }
-}
-
-/// All commands with their names. A changed name would break the key files of the users.
-const NAMES: &[(UiCommand, &str)] = &[
-    (UiCommand::PauseOrRun, "pause-or-run"),
-    (UiCommand::Step, "step"),
-    (UiCommand::StepBack, "step-back"),
-    (UiCommand::PreviousAction, "previous-action"),
-    (UiCommand::NextAction, "next-action"),
-    (UiCommand::PreviousFork, "previous-fork"),
-    (UiCommand::NextFork, "next-fork"),
-    (UiCommand::Start, "start"),
-    (UiCommand::Now, "now"),
-    (UiCommand::Bookmark, "bookmark"),
-    (UiCommand::Branch, "branch"),
-    (UiCommand::Compare, "compare"),
-    (UiCommand::WhatIf, "what-if"),
-    (UiCommand::Round, "round"),
-    (UiCommand::StepAll, "step-all"),
-    (UiCommand::Play, "play"),
-    (UiCommand::Faster, "faster"),
-    (UiCommand::Slower, "slower"),
-    (UiCommand::Present, "present"),
-    (UiCommand::Open, "open"),
-    (UiCommand::Drop, "drop"),
-    (UiCommand::Duplicate, "duplicate"),
-    (UiCommand::Hold, "hold-kind"),
-    (UiCommand::Release, "release"),
-    (UiCommand::Wake, "wake"),
-    (UiCommand::CrashOrRestart, "crash-or-restart"),
-    (UiCommand::Cut, "cut"),
-    (UiCommand::CutBothWays, "cut-both-ways"),
-    (UiCommand::LoseMore, "lose-more"),
-    (UiCommand::DelayMore, "delay-more"),
-    (UiCommand::DuplicateMore, "duplicate-more"),
-    (UiCommand::HealLink, "heal-link"),
-    (UiCommand::HealAll, "heal-all"),
-    (UiCommand::Go(Movement::Up), "go-up"),
-    (UiCommand::Go(Movement::Down), "go-down"),
-    (UiCommand::Go(Movement::Left), "go-left"),
-    (UiCommand::Go(Movement::Right), "go-right"),
-    (UiCommand::Go(Movement::PageUp), "go-page-up"),
-    (UiCommand::Go(Movement::PageDown), "go-page-down"),
-    (UiCommand::Go(Movement::HalfUp), "go-half-up"),
-    (UiCommand::Go(Movement::HalfDown), "go-half-down"),
-    (UiCommand::Go(Movement::Top), "go-top"),
-    (UiCommand::Go(Movement::Bottom), "go-bottom"),
-    (UiCommand::FocusNext, "next-pane"),
-    (UiCommand::FocusBack, "previous-pane"),
-    (UiCommand::Show(Screen::ALL[0]), "show-overview"),
-    (UiCommand::Show(Screen::ALL[1]), "show-space-time"),
-    (UiCommand::Show(Screen::ALL[2]), "show-graph"),
-    (UiCommand::Show(Screen::ALL[3]), "show-metrics"),
-    (UiCommand::Show(Screen::ALL[4]), "show-store"),
-    (UiCommand::Show(Screen::ALL[5]), "show-log"),
-    (UiCommand::Show(Screen::ALL[6]), "show-faults"),
-    (UiCommand::Show(Screen::ALL[7]), "show-checks"),
-    (UiCommand::Observer, "next-observer"),
-    (UiCommand::Zoom, "full"),
-    (UiCommand::Mouse, "mouse"),
-    (UiCommand::OpenPrompt, "prompt"),
-    (UiCommand::OpenFilter, "filter"),
-    (UiCommand::OpenPalette, "palette"),
-    (UiCommand::Why, "why"),
-    (UiCommand::ExplainPane, "explain-pane"),
-    (UiCommand::FollowLink, "follow-link"),
-    (UiCommand::Matrix, "matrix"),
-    (UiCommand::Waiting, "waiting"),
-    (UiCommand::Walk, "walk"),
-    (UiCommand::WalkForward, "walk-forward"),
-    (UiCommand::WalkBack, "walk-back"),
-    (UiCommand::Cone, "cone"),
-    (UiCommand::Fold, "fold"),
-    (UiCommand::ZoomIn, "zoom-in"),
-    (UiCommand::ZoomOut, "zoom-out"),
-    (UiCommand::HideLane, "hide-lane"),
-    (UiCommand::ShowLanes, "show-lanes"),
-    (UiCommand::Enter, "enter"),
-    (UiCommand::Complete, "complete"),
-    (UiCommand::CompleteBack, "complete-back"),
-    (UiCommand::HistoryBack, "history-back"),
-    (UiCommand::HistoryForward, "history-forward"),
-    (UiCommand::LogWidget(LogKey::Up), "log-up"),
-    (UiCommand::LogWidget(LogKey::Down), "log-down"),
-    (UiCommand::LogWidget(LogKey::Left), "log-left"),
-    (UiCommand::LogWidget(LogKey::Right), "log-right"),
-    (UiCommand::LogWidget(LogKey::Minus), "log-minus"),
-    (UiCommand::LogWidget(LogKey::Plus), "log-plus"),
-    (UiCommand::LogWidget(LogKey::Hide), "log-hide"),
-    (UiCommand::LogWidget(LogKey::Focus), "log-focus"),
-    (UiCommand::LogWidget(LogKey::Off), "log-off"),
-    (UiCommand::LogWidget(LogKey::PageUp), "log-page-up"),
-    (UiCommand::LogWidget(LogKey::PageDown), "log-page-down"),
-    (UiCommand::LogWidget(LogKey::Escape), "log-escape"),
-    (UiCommand::NextPart, "next-part"),
-    (UiCommand::PreviousPart, "previous-part"),
-    (UiCommand::Answer(0), "answer-a"),
-    (UiCommand::Answer(1), "answer-b"),
-    (UiCommand::Answer(2), "answer-c"),
-    (UiCommand::Answer(3), "answer-d"),
-    (UiCommand::Answer(4), "answer-e"),
-    (UiCommand::Lesson, "lesson"),
-    (UiCommand::Lessons, "lessons"),
-    (UiCommand::Back, "back"),
-    (UiCommand::Copy, "copy"),
-    (UiCommand::Save, "save"),
-    (UiCommand::Export, "export"),
-    (UiCommand::NextTheme, "next-theme"),
-    (UiCommand::Redraw, "redraw"),
-    (UiCommand::Suspend, "suspend"),
-    (UiCommand::Quit, "quit"),
-];
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn commands_and_names_are_unique() {
-        for (index, (command, name)) in NAMES.iter().enumerate() {
-            assert_eq!((UiCommand::parse(name), command.name()), (Some(*command), *name));
-            let mut earlier = NAMES[..index].iter();
-            assert!(earlier.all(|(other, taken)| other != command && taken != name));
-            assert!(name.chars().all(|c| c.is_ascii_lowercase() || c == '-'), "{name}");
-        }
     }
 }

@@ -1,11 +1,11 @@
 //! Completes words at the prompt.
 
-use crate::shell::arguments::{BegunLine, NAMES_MAX};
 use crate::shell::front_end::FrontEnd;
 use crate::shell::help;
-use crate::shell::table::Row;
+use crate::shell::row::Row;
+use crate::shell::tab::{BegunLine, NAMES_MAX};
 
-pub use crate::shell::arguments::KnownNames;
+pub use crate::shell::tab::KnownNames;
 
 /// Returns the byte at which the last word of `line` starts, and the possible completions of that
 /// word.
@@ -21,8 +21,10 @@ pub fn candidates(line: &str, known: &KnownNames) -> (usize, Vec<String>) {
         }
         [] => names(word, known),
         ["help"] => {
-            let topics = help::topics(FrontEnd::Terminal).into_iter().map(str::to_owned);
-            topics.chain(names(word, known)).collect()
+            let topics: Vec<String> =
+                help::topics(FrontEnd::Terminal).into_iter().map(str::to_owned).collect();
+            let commands = names(word, known).into_iter().filter(|name| !topics.contains(name));
+            topics.iter().cloned().chain(commands).collect()
         }
         [command, given @ ..] => {
             let begun = BegunLine { given, word, known };
@@ -44,7 +46,7 @@ fn names(begun: &str, known: &KnownNames) -> Vec<String> {
     let mut rows: Vec<&Row> =
         Row::all().filter(|row| row.name().starts_with(begun)).filter(is_offered).collect();
     if rows.is_empty() && !begun.ends_with(' ') {
-        let aliases = Row::all().filter(is_offered).flat_map(Row::names);
+        let aliases = Row::all().filter(is_offered).flat_map(Row::other_names);
         return aliases.filter(|alias| alias.starts_with(begun)).map(str::to_owned).collect();
     }
     rows.sort_by_key(|row| (!row.is_script(), row.is_only_key()));
@@ -85,7 +87,10 @@ mod tests {
 
     #[test]
     fn the_candidates_depend_on_the_command_and_the_position() {
-        assert_eq!(offered("st"), ["step", "status", "stop", "step-all", "step-back", "start"]);
+        assert_eq!(
+            offered("st"),
+            ["step", "status", "stop", "stores", "step-all", "step-back", "start", "store"]
+        );
         assert_eq!(offered("deliver a"), ["all"]);
         assert_eq!(offered("rew"), ["rewind"]);
         assert_eq!(offered("help fau"), ["faults"]);

@@ -70,8 +70,8 @@ use crate::context::timers::Timers;
 use crate::context::watching::Watching;
 use crate::keys::KeyContext;
 use crate::shapes::DrawnShapes;
-use crate::shell::arguments::KnownNames;
 use crate::shell::front_end::FrontEnd;
+use crate::shell::tab::KnownNames;
 use crate::text;
 use crate::theme::Theme;
 use epaxos_core::control::request::ScriptResult;
@@ -254,12 +254,6 @@ impl Context {
             return flights.held().any(|flight| flight.held == Some(HeldBy::Rule));
         }
         self.view.conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
-    }
-
-    /// Returns the error for a replica that the cluster does not have.
-    pub fn unknown_replica(&self, id: ReplicaId) -> String {
-        let last = self.replicas().saturating_sub(1);
-        format!("unknown replica {id}; the cluster has R0 to R{last}")
     }
 
     /// Shows a message above the prompt. It replaces the previous one.

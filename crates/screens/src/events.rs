@@ -13,9 +13,9 @@ use crate::effect::UiEffect;
 use crate::input::KeyCode;
 use crate::overlay::Overlay;
 use crate::prompt::pasted_lines;
-use crate::prompt_command;
 use crate::render::player;
 use crate::screen_event::ScreenEvent;
+use crate::shell::line;
 use epaxos_core::observe::count::counted;
 
 impl App {
@@ -174,7 +174,7 @@ impl App {
             self.prompt.remember(line);
         }
         self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
-        self.context.feedback.warning = lines.iter().find_map(|line| prompt_command::warning(line));
+        self.context.feedback.warning = lines.iter().find_map(|line| line::warning(line));
         self.waiting_lines.extend(commands);
     }
 }

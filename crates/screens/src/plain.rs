@@ -16,11 +16,9 @@ use crate::effect::UiEffect;
 use crate::overlay::Overlay;
 use crate::plain::course::{Course, steps};
 use crate::plain::turn::{Turn, Wait};
-use crate::prompt_command;
+use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
-use crate::shell::help;
-use crate::shell::line::Line;
-use crate::shell::table::Action;
+use crate::shell::line::{self, Line};
 use crate::wins::Wins;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -111,7 +109,7 @@ impl PlainMonitor {
             self.app.prompt.remember(text);
         }
         let result = self.app.parse(text).and_then(|line| {
-            if let Some(doubt) = prompt_command::warning(text) {
+            if let Some(doubt) = line::warning(text) {
                 self.warn(&doubt);
             }
             line.map_or(Ok(()), |line| self.execute(line))
@@ -320,13 +318,6 @@ impl PlainMonitor {
         format!("this command needs the screen; start the program {place}")
     }
 
-    fn tell_view(&mut self, name: &str) -> Result<(), String> {
-        let refusal = || format!("{}, or use logs, graph, trace or metrics", self.needs_screen());
-        let lines = views::as_text(name, &self.app.context).ok_or_else(refusal)?;
-        self.said.extend(lines);
-        Ok(())
-    }
-
     /// The output may go to the teacher, so all words for the student are kept apart.
     fn hand_in(&mut self) {
         match self.app.write_wins() {
@@ -343,6 +334,13 @@ impl PlainMonitor {
     }
 
     fn execute(&mut self, line: Line) -> Result<(), String> {
+        if let Action::Key(UiCommand::Show(_)) | Action::Enlarge(_) = line.action {
+            let refusal =
+                || format!("{}, or use logs, graph, trace or metrics", self.needs_screen());
+            let lines = views::as_text(&line.action, &self.app.context).ok_or_else(refusal)?;
+            self.said.extend(lines);
+            return Ok(());
+        }
         let cx = &mut self.app.context;
         if !cx.front_end().offers(line.row) {
             return Err(self.needs_screen());
@@ -364,12 +362,10 @@ impl PlainMonitor {
             }
             (Some(command), ..) => cx.submit(command),
             (_, Some(UiCommand::Quit), _) => self.quit(self.wait()),
-            (_, Some(UiCommand::Show(screen)), _) => self.tell_view(screen.name())?,
             (.., Action::HandIn) => self.hand_in(),
-            (.., Action::Show(name)) => self.tell_view(name)?,
             // Without arguments, these act on the selection of a screen.
             (_, Some(command), _) if line.row.is_script() || command == UiCommand::WhatIf => {
-                return Err(format!("usage: {}", help::of_row(line.row, &cx.settings.keys)[0]));
+                return Line::read(line.row, "").map(drop);
             }
             (_, Some(UiCommand::Answer(_)), _) => {
                 self.app.execute_line(line)?;

@@ -24,3 +24,26 @@ pub(crate) const DEFAULT_RATE: usize = 3;
 
 /// The rate in presentation mode.
 pub(crate) const PRESENTATION_RATE: usize = 1;
+
+/// The argument of `speed`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RateChange {
+    Faster,
+    Slower,
+    /// To the rate with this index.
+    To(usize),
+}
+
+impl std::str::FromStr for RateChange {
+    type Err = String;
+
+    fn from_str(word: &str) -> Result<Self, String> {
+        match word {
+            "faster" => Ok(Self::Faster),
+            "slower" => Ok(Self::Slower),
+            _ => rates().iter().position(|steps| *steps == word).map(Self::To).ok_or_else(|| {
+                format!("speed needs faster, slower, or steps per second: {}", rates().join(", "))
+            }),
+        }
+    }
+}

@@ -1,16 +1,19 @@
 //! Released items that the monitor does not use.
 
-use crate::command::UiCommand;
+pub(crate) mod parsers;
+
+use crate::context::Context;
 use crate::context::selection::Selection;
+use crate::effect::UiEffect;
 use crate::following::Following;
-use crate::keys::KeyBindings;
 use crate::panes::space_time::rows::SpaceTime;
 use crate::panes::trace::list::TraceList;
-use crate::shell;
-use crate::shell::front_end::FrontEnd;
-use crate::shell::table::Row;
+use crate::prompt_command::ScreenCommand;
+use crate::shell::row::Row;
 use crate::theme::Theme;
-use crate::usage::CommandUsage;
+use crate::timeline_command::TimelineCommand;
+use epaxos_core::timeline::goal::Goal;
+use epaxos_protocol::id::ReplicaId;
 
 impl Theme {
     /// Returns the theme that the environment requires: [`Theme::Mono`] if `NO_COLOR` is set.
@@ -51,26 +54,57 @@ impl SpaceTime {
     }
 }
 
-/// Returns the commands of the screen that are more than the name of a key.
-pub fn usages() -> impl Iterator<Item = &'static CommandUsage> {
-    Row::all().filter(|row| !row.is_script()).filter_map(Row::own_usage)
-}
+impl Context {
+    /// Executes a typed command of the screen, or returns why it is invalid.
+    #[deprecated = "`App::update` executes a typed line"]
+    pub fn execute_screen_command(&mut self, command: ScreenCommand) -> Result<(), String> {
+        self.feedback.message = None;
+        match command {
+            ScreenCommand::Observe(observer) => {
+                observer.map_or(Ok(()), |id| self.view.check_replica(id))?;
+                self.selection.observer = observer;
+            }
+            ScreenCommand::Theme(theme) => self.settings.theme = theme,
+            ScreenCommand::Speed(rate) => self.set_rate(rate.parse()?),
+            ScreenCommand::Time(command) => {
+                let named: Vec<ReplicaId> = match &command {
+                    TimelineCommand::Find(goal) => goal.replicas().collect(),
+                    TimelineCommand::Until(words) => Goal::parse(words)?.replicas().collect(),
+                    _ => Vec::new(),
+                };
+                named.into_iter().try_for_each(|id| self.view.check_replica(id))?;
+                self.execute_timeline_command(command)?;
+            }
+            ScreenCommand::Glossary(word) => self.explain_term(&word)?,
+            ScreenCommand::Export(export) => self.feedback.effects.push(UiEffect::Export(export)),
+            ScreenCommand::Save(save) => self.feedback.effects.push(UiEffect::Save(save)),
+            // These need the panes.
+            ScreenCommand::Ui(_)
+            | ScreenCommand::Filter(_)
+            | ScreenCommand::Demo
+            | ScreenCommand::Learn(_)
+            | ScreenCommand::Reset => {}
+        }
+        Ok(())
+    }
 
-/// Returns the names of all commands of the screen, each once.
-pub fn names() -> Vec<&'static str> {
-    Row::all().filter(|row| is_of_screen(row)).map(Row::name).collect()
-}
+    /// Selects the replica that receives proposals which name none.
+    #[deprecated = "`App::update` executes a typed line, such as `@R2`"]
+    pub fn set_target(&mut self, replica: &str) -> Result<(), String> {
+        let replica = replica.parse().map_err(|error| format!("{error}"))?;
+        self.view.check_replica(replica)?;
+        self.choose_target(replica)
+    }
 
-/// Lists the commands of scripts and of the screen under the headings of their topics, one line each.
-pub fn help(keys: &KeyBindings) -> Vec<String> {
-    shell::help::list(None, FrontEnd::Terminal, keys)
-}
+    /// Returns the error for a replica that the cluster does not have.
+    #[deprecated = "use `View::check_replica`"]
+    pub fn unknown_replica(&self, id: ReplicaId) -> String {
+        self.view.check_replica(id).err().unwrap_or_default()
+    }
 
-/// Explains a command of the screen. Returns `None` for an unknown name.
-pub fn explain(name: &str, keys: &KeyBindings) -> Option<Vec<String>> {
-    Row::named(name).filter(|row| is_of_screen(row)).map(|row| shell::help::of_row(row, keys))
-}
-
-fn is_of_screen(row: &Row) -> bool {
-    !row.is_script() || UiCommand::parse(row.name()).is_some()
+    /// Whether a script command can have an effect now. Only its name is known.
+    #[deprecated = "the cluster judges its commands"]
+    pub fn can_run_script(&self, name: &str) -> bool {
+        Row::named(name).map_or(!self.is_read_only(), |row| self.is_available(row))
+    }
 }

@@ -1,7 +1,6 @@
 //! The screens: which panes exist, where they are, and which one has the focus. Only this module and
 //! its layout name the panes.
 
-mod added;
 mod all_panes;
 pub mod layout;
 mod shared_edge;
@@ -23,7 +22,6 @@ use crate::pane::{Handled, Pane};
 use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
 use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
-use crate::screens::added::BoxedPane;
 use crate::screens::layout::lesson::LessonNeeds;
 use crate::screens::layout::{Layout, LayoutRequest, PaneId, Screen, Words, size_class};
 use epaxos_core::explain::answer::ClauseLink;
@@ -48,11 +46,13 @@ pub struct Screens {
     live_panes: Option<Box<Panes>>,
     /// The jump list: where the user followed links, the latest last.
     jump_list: Vec<JumpOrigin>,
-    /// The [added] pane on the screen, and whose place it has.
+    /// A pane without a [`PaneId`], which is released and cannot grow, and whose place it has until Esc.
     added: Option<(PaneId, BoxedPane)>,
     /// The rows of the message above the prompt.
     pub(crate) sentence_rows: u16,
 }
+
+type BoxedPane = Box<dyn Pane + Send + Sync>;
 
 /// A copy of what the user can change in the screens with a key.
 pub(crate) struct SavedScreens {

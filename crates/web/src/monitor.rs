@@ -12,9 +12,7 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::search::ScheduleSearch;
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::Severity;
-use epaxos_screens::prompt_command::ScreenCommand;
 use epaxos_screens::screens::layout::{PaneId, Screen};
-use epaxos_screens::timeline_command::TimelineCommand;
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, UiEffect};
 
 /// The size of a cluster, unless a link names another.
@@ -183,8 +181,7 @@ impl Monitor {
     fn replace(&mut self, number: u32, run: Run) {
         self.own.app.leave_lessons();
         if self.search.take().is_some() {
-            let cancel = ScreenCommand::Time(TimelineCommand::Cancel);
-            self.own.app.context.execute_screen_command(cancel).ok();
+            self.own.app.context.cancel().ok();
         }
         let before = std::mem::replace(&mut self.own, run);
         if self.replaced.len() == REPLACED_MAX {

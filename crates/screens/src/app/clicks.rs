@@ -8,7 +8,7 @@ use crate::context::Severity;
 use crate::offer::{Offer, OfferAction};
 use crate::overlay::Overlay;
 use crate::shell::line::Line;
-use crate::shell::table::Row;
+use crate::shell::row::Row;
 
 impl App {
     /// Performs an offer. On a cluster in other processes, one that writes or breaks something needs a

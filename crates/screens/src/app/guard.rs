@@ -8,6 +8,7 @@ use crate::context::{Context, LessonProgress};
 use crate::offer::Offer;
 use crate::overlay::Overlay;
 use crate::screens::SavedScreens;
+use crate::shell::action::Action;
 use crate::shell::line::Line;
 use crate::typing::Typing;
 use crate::typing::word::Word;
@@ -58,7 +59,7 @@ impl Guard {
         let names_harmful_key = line.key().is_some_and(|command| {
             command == UiCommand::CrashOrRestart || cx.is_elsewhere() && command.changes_cluster()
         });
-        let is_harmful = line.is_reset()
+        let is_harmful = line.action == Action::Reset
             || (harms_replicas || names_harmful_key) && cx.timeline.replay.is_none();
         if std::mem::take(&mut self.has_strayed) && is_harmful {
             return Err("you began this line in the panes; Enter runs it, Esc drops it".to_owned());

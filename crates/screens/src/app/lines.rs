@@ -5,42 +5,31 @@ use std::mem;
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
-use crate::context::challenge::Onward;
 use crate::effect::UiEffect;
 use crate::glossary::{self, Term};
-use crate::ids::Screen;
+use crate::ids::PaneId;
 use crate::overlay::Overlay;
-use crate::prompt_command::{self, PromptLine, ScreenCommand};
-use crate::shell::line::{Line, without_sign};
-use crate::shell::table::{Action, Row, When};
+use crate::shell::action::{Action, Onward};
+use crate::shell::line::{self, Line, without_sign};
+use crate::shell::row::{Row, When};
+use crate::shell::suggestion;
 use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::typed::TypedLine;
 
 impl App {
-    /// Parses a line. The name of a screen or a pane shows it, and a term of the glossary explains it.
+    /// Parses a line. A term of the glossary explains itself.
     pub(crate) fn parse(&self, text: &str) -> Result<Option<Line>, String> {
-        let words = TypedLine::without_comment(without_sign(text));
-        let name = match words.as_str() {
-            // The manual's words for these panes.
-            "dependency graph" => "graph",
-            "counters" | "message counters" => "messages",
-            name => name,
-        };
-        let is_place = |name| Screen::parse(name).is_some() || self.screens.has_pane(name);
-        let line = match Line::parse(text) {
-            // The error of a command without its arguments says more.
-            Err(error) if Row::named(name).is_some() => return Err(error),
-            Err(_) if is_place(name) => Line::parse(&format!("screen {name}"))?,
-            Err(_) if is_term(name) => Line::parse(&format!("glossary {name}"))?,
-            parsed => parsed?,
-        };
-        match line.as_ref().map(|line| &line.action) {
-            Some(Action::Show(name)) if !is_place(name) => {
-                Err(prompt_command::unknown_screen(name))
+        let line = Line::parse(text).or_else(|error| {
+            let words = TypedLine::without_comment(without_sign(text));
+            match Row::named("glossary") {
+                Some(glossary) if is_term(&words) => Line::read(glossary, &words).map(Some),
+                _ => Err(error),
             }
+        })?;
+        match line.as_ref().map(|line| &line.action) {
             Some(Action::Learn(name)) if !name.is_empty() && !self.teaches(name) => {
-                Err(prompt_command::unknown_lesson(name))
+                Err(suggestion::for_lesson(name))
             }
             _ => Ok(line),
         }
@@ -67,7 +56,7 @@ impl App {
             self.execute_line(line)
         });
         match result {
-            Ok(()) => self.context.feedback.warning = prompt_command::warning(&text),
+            Ok(()) => self.context.feedback.warning = line::warning(&text),
             Err(sentence) => self.reject(&text, sentence),
         }
     }
@@ -89,7 +78,7 @@ impl App {
         self.overlay.take_if(|window| matches!(window, Overlay::Palette(_)));
         let mut lines = lines.into_iter().peekable();
         while let Some(line) = lines.next() {
-            let is_reset = line.is_reset();
+            let is_reset = line.action == Action::Reset;
             if let Err(sentence) = self.execute_line(line) {
                 self.context.show_result(String::new(), Err(sentence));
             }
@@ -131,55 +120,102 @@ impl App {
             self.context.finish_film();
         }
         self.check_available(line.row)?;
-        match line.action {
-            Action::Released(PromptLine::Cluster(command)) => {
-                self.context.execute_typed(command)?;
+        line.replicas.iter().try_for_each(|replica| self.context.view.check_replica(*replica))?;
+        self.context.feedback.message = None;
+        self.perform(line.action, line.row, is_confirmed)
+    }
+
+    fn perform(
+        &mut self,
+        action: Action,
+        row: &'static Row,
+        is_confirmed: bool,
+    ) -> Result<(), String> {
+        let cx = &mut self.context;
+        match action {
+            Action::Script(command) => cx.execute_typed(command)?,
+            Action::Key(UiCommand::Now) | Action::Time(TimelineCommand::GoTo(Destination::Now))
+                if cx.way_back.is_some() =>
+            {
+                self.go_home();
             }
-            Action::Released(PromptLine::Screen(ScreenCommand::Reset)) => {
-                self.reset(is_confirmed)?;
+            // The key toggles, but the word must not pause.
+            Action::Key(UiCommand::Play) if cx.has_real_time() && cx.is_playing() => {
+                cx.notify("it is playing already; pause stops it", Severity::Plain);
             }
-            Action::Released(PromptLine::Screen(ScreenCommand::Ui(command))) => {
-                self.execute_named(command, line.row)?;
+            Action::Key(command) => self.execute_named(command, row)?,
+            Action::Time(TimelineCommand::Share) if cx.front_end().is_in_browser() => {
+                let link = self.link()?;
+                self.context.feedback.effects.push(UiEffect::CopyLink(link));
             }
-            Action::Released(PromptLine::Screen(command)) => self.execute_on_screen(command)?,
-            Action::Help(name) => self.context.help(&name)?,
-            Action::Learn(name) => match self.context.settings.find_lesson(&name) {
+            Action::Time(command) => cx.execute_timeline_command(command)?,
+            Action::Target(replica) => cx.choose_target(replica)?,
+            Action::Stop => self.execute_named(UiCommand::Play, row)?,
+            Action::Speed(change) => cx.set_rate(change),
+            Action::Until(goal) => cx.execute_until(goal)?,
+            Action::Back(count) => self.go_back(count),
+            Action::Observe(observer) => cx.selection.observer = observer,
+            Action::Enlarge(pane) => self.enlarge(pane)?,
+            Action::Filter(text) => {
+                self.screens.focus_on_list(cx);
+                let list = self.screens.focused(cx);
+                self.change_filter(list, |line| line.set(&text));
+            }
+            Action::Theme(theme) => cx.settings.theme = theme,
+            Action::Help(name) => cx.help(&name)?,
+            Action::Glossary(word) => cx.explain_term(&word)?,
+            Action::Learn(name) => match cx.settings.find_lesson(&name) {
                 None if !name.is_empty() => self.take_challenge(&name),
                 chosen => self.learn(chosen),
             },
-            Action::Show(name) => self.show_named(&name, line.row)?,
-            Action::Target(replica) => self.context.set_target(&replica)?,
-            Action::Back(count) => self.go_back(count),
-            Action::NextOr(command) => match self.onward() {
-                Some(Onward::RealRule | Onward::NextChallenge) => {
-                    self.execute_at_prompt(UiCommand::NextPart);
-                }
-                None if self.context.settings.has_lessons => {
-                    self.execute_named(UiCommand::NextPart, line.row)?;
-                }
-                _ => self.context.execute_typed(command)?,
-            },
-            Action::Again if self.onward().is_some() => self.execute_at_prompt(UiCommand::Start),
-            Action::Again => self.screens.panes.lesson.start_again(&mut self.context),
+            Action::NextOr(command) => self.next_or(command, row)?,
+            Action::Again if self.screens.panes.lesson.shown_challenge(cx).is_some() => {
+                self.execute_at_prompt(UiCommand::Start);
+            }
+            Action::Again => self.screens.panes.lesson.start_again(cx),
+            Action::Onward(wanted) => self.go_onward(wanted)?,
             Action::HandIn => self.hand_in()?,
-            Action::Onward => match self.onward().map(Onward::label) {
-                Some("hint") if line.row.name() == "solution" => {
-                    return Err("the solution follows the last hint; type hint".to_owned());
-                }
-                Some(label) if label != line.row.name() => {
-                    return Err(format!("there is no {} now; type {label}", line.row.name()));
-                }
-                _ => self.execute_at_prompt(UiCommand::NextPart),
-            },
+            Action::Save(save) => cx.feedback.effects.push(UiEffect::Save(save)),
+            Action::Export(export) => cx.feedback.effects.push(UiEffect::Export(export)),
+            Action::Demo => self.demo()?,
+            Action::Reset => self.reset(is_confirmed)?,
         }
         Ok(())
+    }
+
+    /// Goes on in the lesson or after the challenge. Elsewhere, executes a script command.
+    fn next_or(&mut self, command: ScriptCommand, row: &'static Row) -> Result<(), String> {
+        match self.onward() {
+            Some(Onward::RealRule | Onward::NextChallenge) => {
+                self.execute_at_prompt(UiCommand::NextPart);
+                Ok(())
+            }
+            None if self.context.settings.has_lessons => {
+                self.execute_named(UiCommand::NextPart, row)
+            }
+            _ => self.context.execute_typed(command),
+        }
+    }
+
+    fn go_onward(&mut self, wanted: Onward) -> Result<(), String> {
+        match self.onward() {
+            Some(Onward::Hint) if wanted == Onward::Solution => {
+                Err("the solution follows the last hint; type hint".to_owned())
+            }
+            Some(offered) if offered != wanted => {
+                Err(format!("there is no {} now; type {}", wanted.label(), offered.label()))
+            }
+            _ => {
+                self.execute_at_prompt(UiCommand::NextPart);
+                Ok(())
+            }
+        }
     }
 
     /// Goes back by pages of a lesson, by moves of a challenge, or by steps, at most to the start.
     fn go_back(&mut self, count: u32) {
         let turns_pages = self.screens.lesson().is_some() && self.context.timeline.is_in_lesson();
         if !turns_pages && !self.context.makes_moves() {
-            self.context.feedback.message = None;
             return self.context.step_back(count.into());
         }
         let command = if turns_pages { UiCommand::PreviousPart } else { UiCommand::StepBack };
@@ -218,35 +254,29 @@ impl App {
     }
 
     /// Executes the command of a key, or returns why it has no effect.
-    fn execute_named(&mut self, command: UiCommand, row: &Row) -> Result<(), String> {
-        let is_live = self.context.timeline.replay.is_none();
-        if command == UiCommand::Now && is_live && !self.can_execute(command) {
-            self.context.notify("this is the present already", Severity::Plain);
+    fn execute_named(&mut self, command: UiCommand, row: &'static Row) -> Result<(), String> {
+        if self.can_execute(command) {
+            self.execute_at_prompt(command);
+            if command.needs_keys() {
+                self.mode = Mode::Normal;
+            }
             return Ok(());
         }
-        if !self.can_execute(command) {
-            let name = row.name();
-            return Err(match (command, ScriptCommand::parse(name)) {
-                // The script command of this name says which arguments it needs.
-                (_, Err(error)) if row.is_script() => error.to_string(),
-                (UiCommand::Answer(_), _) => "no open question has this choice".to_owned(),
-                _ => format!("{name} has no effect here now"),
-            });
+        match (command, Line::read(row, "")) {
+            (UiCommand::Now, _) if self.context.timeline.replay.is_none() => {
+                self.context.notify("this is the present already", Severity::Plain);
+                Ok(())
+            }
+            // Without a selection, the script command of this name needs arguments.
+            (_, Err(incomplete)) if row.is_script() => Err(incomplete),
+            (UiCommand::Answer(_), _) => {
+                let meant = row.aliases.iter().find_map(|letter| suggestion::abbreviated(letter));
+                let advice =
+                    meant.map(|name| format!("; did you mean {name}?")).unwrap_or_default();
+                Err(format!("no open question has this choice{advice}"))
+            }
+            _ => Err(format!("{} has no effect here now", row.name())),
         }
-        // The key toggles, but the word must not pause.
-        if row.name() == "play" && self.context.has_real_time() && self.context.is_playing() {
-            self.context.notify("it is playing already; pause stops it", Severity::Plain);
-            return Ok(());
-        }
-        if command == UiCommand::Now && self.context.way_back.is_some() {
-            self.go_home();
-            return Ok(());
-        }
-        self.execute_at_prompt(command);
-        if command.needs_keys() {
-            self.mode = Mode::Normal;
-        }
-        Ok(())
     }
 
     /// Executes the command of a key as the panes would, and gives the focus back.
@@ -260,40 +290,13 @@ impl App {
         }
     }
 
-    fn show_named(&mut self, name: &str, row: &Row) -> Result<(), String> {
-        if let Some(screen) = Screen::parse(name) {
-            return self.execute_named(UiCommand::Show(screen), row);
-        }
-        self.context.feedback.message = None;
+    fn enlarge(&mut self, pane: PaneId) -> Result<(), String> {
         self.leave_list();
-        if self.screens.show_pane(name, &self.context) {
+        if self.screens.enlarge(pane, None, &self.context) {
             return Ok(());
         }
+        let name = self.screens.panes.get(pane).titles()[0].to_lowercase();
         Err(format!("no screen has the pane {name} now; glossary {name} describes it"))
-    }
-
-    fn execute_on_screen(&mut self, command: ScreenCommand) -> Result<(), String> {
-        match command {
-            ScreenCommand::Demo => self.demo()?,
-            ScreenCommand::Time(TimelineCommand::Share)
-                if self.context.front_end().is_in_browser() =>
-            {
-                let link = self.link()?;
-                self.context.feedback.effects.push(UiEffect::CopyLink(link));
-            }
-            ScreenCommand::Time(TimelineCommand::GoTo(Destination::Now))
-                if self.context.way_back.is_some() =>
-            {
-                self.go_home();
-            }
-            ScreenCommand::Filter(text) => {
-                self.screens.focus_on_list(&self.context);
-                let list = self.screens.focused(&self.context);
-                self.change_filter(list, |line| line.set(&text));
-            }
-            command => self.context.execute_screen_command(command)?,
-        }
-        Ok(())
     }
 }
 
@@ -303,7 +306,13 @@ fn is_term(line: &str) -> bool {
     let is_of_protocol =
         |term: Term| term.panes().next().is_none() && term.term.eq_ignore_ascii_case(line);
     let begins_command = line.split(' ').next().and_then(Row::named).is_some();
+    // The screen shows its letters as capitals. A small one abbreviates a command.
+    let is_abbreviation = line.len() <= 2
+        && line.chars().all(|letter| letter.is_ascii_lowercase())
+        && (line.len() == 1 || suggestion::abbreviated(line).is_some());
     glossary::has(line)
+        && !is_abbreviation
+        && Row::named(line).is_none()
         && !line.contains(char::is_numeric)
         && (!begins_command || glossary::terms().any(is_of_protocol))
 }

@@ -2,6 +2,7 @@
 //! the branches can contradict it.
 
 use crate::context::settings::MonitorSettings;
+use crate::shell::action::Onward;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::real_rule::Rescue;
@@ -31,26 +32,6 @@ pub(crate) struct ActiveChallenge {
     pub hints: usize,
     /// The winning moves under the real rule, while the screen shows them.
     pub rescue: Option<Rescue>,
-}
-
-/// What the key for going on does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Onward {
-    Hint,
-    Solution,
-    RealRule,
-    NextChallenge,
-}
-
-impl Onward {
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::Hint => "hint",
-            Self::Solution => "solution",
-            Self::RealRule => "real rule",
-            Self::NextChallenge => "next challenge",
-        }
-    }
 }
 
 impl ActiveChallenge {

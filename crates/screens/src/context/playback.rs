@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::rates::{DEFAULT_RATE, RATES};
+use crate::rates::{DEFAULT_RATE, RATES, RateChange};
 
 pub use crate::rates::rates;
 
@@ -33,9 +33,13 @@ impl Playback {
         Duration::from_millis(RATES[self.rate].0)
     }
 
-    /// Returns the next higher or lower rate, or the present one if there is none.
-    pub(super) fn next_rate(self, faster: bool) -> usize {
-        if faster { (self.rate + 1).min(RATES.len() - 1) } else { self.rate.saturating_sub(1) }
+    /// Returns the rate after a change. The highest and the lowest one stay.
+    pub(super) fn rate_after(self, change: RateChange) -> usize {
+        match change {
+            RateChange::Faster => (self.rate + 1).min(RATES.len() - 1),
+            RateChange::Slower => self.rate.saturating_sub(1),
+            RateChange::To(rate) => rate,
+        }
     }
 
     /// Returns the rate in steps per second.

@@ -119,6 +119,15 @@ impl Selection {
         self.focused.replica.unwrap_or(self.target)
     }
 
+    /// Sends later proposals to a replica, unless it is removed.
+    pub(super) fn set_target(&mut self, replica: ReplicaId, view: &View) -> Result<(), String> {
+        if view.replica(replica).is_removed() {
+            return Err(format!("{replica} is removed; choose a member"));
+        }
+        self.target = replica;
+        Ok(())
+    }
+
     /// Returns the replica whose execution order the panes show.
     pub fn order_observer(&self) -> ReplicaId {
         self.observer.unwrap_or(self.most_advanced)

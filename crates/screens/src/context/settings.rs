@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
 use crate::shell::front_end::FrontEnd;
-use crate::shell::table::Row;
 use crate::theme::Theme;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 
@@ -107,7 +106,7 @@ impl MonitorSettings {
 
     /// Creates the settings of a web page. It leaves function keys and Ctrl with a letter to the browser.
     pub fn in_browser(theme: Theme, keys: KeyBindings) -> Self {
-        let keys = keys.for_browser(|command| FrontEnd::Page.offers(Row::of_key(command)));
+        let keys = keys.for_browser(|command| FrontEnd::Page.offers_key(command));
         let (starts_clusters, guards_keys, is_in_browser) = (true, true, true);
         Self { starts_clusters, guards_keys, is_in_browser, ..Self::new(theme, keys) }
     }

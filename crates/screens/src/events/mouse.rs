@@ -115,8 +115,9 @@ fn click(app: &mut App, at: Position) {
         let is_on_log = pane == PaneId::Logs && layout.place(pane, pane).rows(0).contains(at);
         if (item.is_some() || is_on_log)
             && let Some(Thing::Replica(id)) = app.screens.pane(pane).selected_thing(&app.context)
+            && app.context.view.replica(id).serves(id)
         {
-            app.context.aim_at(id);
+            app.context.selection.target = id;
         }
         // A click beside all items separates two clicks on the same item.
         let last = std::mem::replace(&mut app.clicked, item);

@@ -10,7 +10,8 @@ use crate::list::ListState;
 use crate::prompt::Prompt;
 use crate::shell::help::{ESSENTIALS, row_of};
 use crate::shell::line::{Line, without_sign};
-use crate::shell::table::{Row, TOPICS};
+use crate::shell::row::Row;
+use crate::shell::table::TOPICS;
 use crate::text;
 
 /// The open palette.
@@ -206,7 +207,10 @@ impl Palette {
                 listed.push(of_binding(binding, cx));
             }
         }
-        let is_left = |row: &&Row| !row.is_only_key() && !shown_with_keys.contains(&row.name());
+        // One entry, `screen`, stands for all panes.
+        let is_left = |row: &&Row| {
+            !row.is_only_key() && row.view().is_none() && !shown_with_keys.contains(&row.name())
+        };
         for row in Row::all().filter(is_left).filter(|row| cx.is_available(row)) {
             let has_key = listed.iter().any(|(_, entry)| entry.command == row.name());
             let place = if has_key { Place::in_topic(row) } else { Place::of(row) };

@@ -1,21 +1,29 @@
 //! The four views as text: the logs, the dependency graph, the trace and the metrics.
 
+use crate::command::UiCommand;
 use crate::context::Context;
 use crate::graph::order::InstanceOrder;
 use crate::graph::relation::named;
+use crate::ids::{PaneId, Screen};
 use crate::panes::logs::column::Column;
 use crate::panes::metrics;
+use crate::shell::action::Action;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::{ReplicaView, View};
 use epaxos_protocol::instance::Phase;
 
-/// Returns the screen or the pane with this name, if it has a form without pictures.
-pub(super) fn as_text(name: &str, cx: &Context) -> Option<Vec<String>> {
-    Some(match name.to_lowercase().as_str() {
-        "logs" => logs(&cx.view),
-        "graph" | "dependencies" => graph(cx),
-        "trace" => trace(&cx.view),
-        "metrics" | "messages" => metrics::as_text(cx),
+/// Returns the screen or the pane that an action shows, if it has a form without pictures.
+pub(super) fn as_text(action: &Action, cx: &Context) -> Option<Vec<String>> {
+    Some(match action {
+        Action::Key(UiCommand::Show(Screen::Overview)) => {
+            [logs(&cx.view), graph(cx), trace(&cx.view), metrics::as_text(cx)].join(&String::new())
+        }
+        Action::Enlarge(PaneId::Logs) => logs(&cx.view),
+        Action::Key(UiCommand::Show(Screen::Graph)) | Action::Enlarge(PaneId::Graph) => graph(cx),
+        Action::Enlarge(PaneId::Trace) => trace(&cx.view),
+        Action::Key(UiCommand::Show(Screen::Metrics)) | Action::Enlarge(PaneId::Counters) => {
+            metrics::as_text(cx)
+        }
         _ => return None,
     })
 }

@@ -527,7 +527,7 @@ fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
         let tab = if selected { format!("[{name}]") } else { format!("{space}{name}{space}") };
         (screen, tab)
     };
-    let is_offered = |screen| cx.front_end().offers_name(UiCommand::Show(screen).name());
+    let is_offered = |screen| cx.front_end().offers_key(UiCommand::Show(screen));
     let numbered: Vec<_> = (1..).zip(Screen::ALL).filter(|(_, it)| is_offered(*it)).collect();
     let mut tabs: Vec<_> = numbered.iter().copied().map(tab).collect();
     if !cx.settings.has_lessons {

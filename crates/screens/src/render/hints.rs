@@ -134,7 +134,7 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
     let back = if app.overlay.is_some() { "close" } else { "pane" };
     let own = [(Back, back), (Complete, "complete"), (HistoryBack, "history")];
     hints.extend(own.map(|(command, words)| cx.offer(command, words)));
-    if cx.front_end().offers_name(Quit.name()) {
+    if cx.front_end().offers_key(Quit) {
         hints.push(Offer::new("quit", vec![END_OF_INPUT], OfferAction::Execute(Quit)));
     }
     hints.retain(|hint| hint.keys.len() == 1);

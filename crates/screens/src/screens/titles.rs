@@ -1,4 +1,4 @@
-//! Finds a pane by its title, and enlarges it.
+//! Enlarges a pane.
 
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
@@ -8,35 +8,13 @@ use crate::area::{split, take_bottom};
 use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::offers;
-use crate::pane::Pane;
-use crate::screens::Screens;
-use crate::screens::added::{ADDED, AddedPane, BoxedPane};
 use crate::screens::layout::{PaneId, Screen};
+use crate::screens::{BoxedPane, Screens};
 
 impl Screens {
-    pub(crate) fn has_pane(&self, title: &str) -> bool {
-        self.find_pane(title, ADDED).is_some()
-    }
-
-    /// Returns the place of the pane with this title, and the pane if it is an added one.
-    fn find_pane(&self, title: &str, added: &[AddedPane]) -> Option<(PaneId, Option<BoxedPane>)> {
-        let has_title =
-            |pane: &dyn Pane| pane.titles().iter().any(|own| own.eq_ignore_ascii_case(title));
-        if let Some(id) = PaneId::ALL.into_iter().find(|id| has_title(self.panes.get(*id))) {
-            return Some((id, None));
-        }
-        let mut panes = added.iter().map(|added| (added.place, (added.new)()));
-        panes.find(|(_, pane)| has_title(pane.as_ref())).map(|(place, pane)| (place, Some(pane)))
-    }
-
-    /// Enlarges the pane with this title: on the displayed screen if that has it, or else on the
-    /// first one that does. Returns false if there is none.
-    pub(crate) fn show_pane(&mut self, title: &str, cx: &Context) -> bool {
-        self.show_among(title, ADDED, cx)
-    }
-
-    fn show_among(&mut self, title: &str, added: &[AddedPane], cx: &Context) -> bool {
-        let Some((pane, added)) = self.find_pane(title, added) else { return false };
+    /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does. An `added`
+    /// pane takes its place. Returns false if no screen has it.
+    pub(crate) fn enlarge(&mut self, pane: PaneId, added: Option<BoxedPane>, cx: &Context) -> bool {
         let here = self.shown;
         for screen in [here].into_iter().chain(Screen::ALL) {
             self.shown = screen;
@@ -100,7 +78,7 @@ impl Screens {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::pane::Placement;
+    use crate::pane::{Pane, Placement};
     use crate::{App, MonitorSettings, ScreenEvent, Theme, key_bindings, picture};
     use epaxos_core::ClusterConfig;
 
@@ -125,8 +103,7 @@ mod tests {
             let screen = picture::text(&picture::of(app));
             ["a cluster of 3", "┌ Clients"].map(|words| screen.contains(words))
         };
-        let added = [AddedPane { place: PaneId::Clients, new: || Box::new(Size) }];
-        assert!(app.screens.show_among("size", &added, &app.context));
+        assert!(app.screens.enlarge(PaneId::Clients, Some(Box::new(Size)), &app.context));
         assert_eq!(shown(&app), [true, false]);
         // The first one ends the enlargement.
         app.update(ScreenEvent::Execute(UiCommand::Back));

@@ -4,7 +4,8 @@ use std::sync::LazyLock;
 
 use strum::VariantArray;
 
-use crate::shell::table::{Needs, Row};
+use crate::command::UiCommand;
+use crate::shell::row::{Needs, Row};
 
 /// What shows the monitor, and who gives it input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
@@ -67,9 +68,9 @@ impl FrontEnd {
         }
     }
 
-    /// Whether it can execute the command with this name.
-    pub fn offers_name(self, name: &str) -> bool {
-        !self.withheld().contains(&name)
+    /// Whether it can execute the command of a key.
+    pub fn offers_key(self, command: UiCommand) -> bool {
+        self.offers(Row::of_key(command))
     }
 
     /// Returns the names of the commands that it cannot execute.

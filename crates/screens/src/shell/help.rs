@@ -4,7 +4,8 @@ use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext};
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::Line;
-use crate::shell::table::{Row, TOPICS};
+use crate::shell::row::{Row, When};
+use crate::shell::table::TOPICS;
 use crate::{glossary, text};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session;
@@ -89,15 +90,19 @@ pub fn overview(
 /// Explains a command, a topic or a term.
 pub fn about(name: &str, front: FrontEnd, keys: &KeyBindings) -> Result<Vec<String>, String> {
     let word = name.to_lowercase();
-    if let Some(row) = Row::named(name) {
+    if topics(front).contains(&word.as_str()) {
+        // The topic `faults` has the name of a screen.
+        let screen = Row::named(name).filter(|row| front.offers(row));
+        let mut lines = screen.map(|row| of_row(row, keys)).unwrap_or_default();
+        lines.extend(list(Some(word.as_str()).filter(|word| *word != ALL), front, keys));
+        Ok(lines)
+    } else if let Some(row) = Row::named(name) {
         let mut lines = of_row(row, keys);
-        // An alias such as `stage` is a term too.
-        if row.aliases.contains(&word.as_str()) && glossary::has(name) {
+        // A view, or an alias such as `stage`, is a term too.
+        if (row.view().is_some() || row.aliases.contains(&word.as_str())) && glossary::has(name) {
             lines.extend(glossary::find(name)?);
         }
         Ok(lines)
-    } else if topics(front).contains(&word.as_str()) {
-        Ok(list(Some(word.as_str()).filter(|word| *word != ALL), front, keys))
     } else if TOPICS.iter().any(|topic| topic.word == word) {
         Err("the commands of this topic need the screen".to_owned())
     } else if glossary::has(name) {
@@ -116,8 +121,8 @@ pub fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
         Some(usage) => vec![format!("{}: {}", usage.line(), usage.about)],
         None => ScriptCommand::explain(name).unwrap_or_default(),
     };
-    let of_key = row.key_command().filter(|command| lines.is_empty() || command.name() == name);
-    lines.extend(of_key.map(|command| format!("{name}: {}", keys.about(command))));
+    lines.extend(row.key_command().map(|command| format!("{name}: {}", keys.about(command))));
+    lines.extend(row.example().map(|line| format!("For example: {line}")));
     if !row.aliases.is_empty() {
         lines.push(format!("Other names: {}", row.aliases.join(", ")));
     }
@@ -144,10 +149,10 @@ pub fn list(word: Option<&str>, front: FrontEnd, keys: &KeyBindings) -> Vec<Stri
     lines
 }
 
-fn key_of(row: &Row, keys: &KeyBindings) -> Option<String> {
-    let command = match row.name() {
-        "pause" | "run" => UiCommand::PauseOrRun,
-        _ => row.key_command()?,
+fn key_of(row: &'static Row, keys: &KeyBindings) -> Option<String> {
+    let command = match row.when {
+        When::Running | When::Paused => UiCommand::PauseOrRun,
+        _ => Line::of_name(row).ok()?.key().or(row.key_command())?,
     };
     let contexts = std::iter::once(KeyContext::Normal).chain(keys.contexts());
     let mut bound = contexts.map(|context| (context, keys.key(context, command)));

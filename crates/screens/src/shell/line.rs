@@ -1,8 +1,11 @@
 //! Parses a line with the table.
 
 use crate::command::UiCommand;
-use crate::prompt_command::{self, PromptLine, ScreenCommand};
-use crate::shell::table::{Action, Row, Syntax, TARGET};
+use crate::shell::action::Action;
+use crate::shell::arguments::{ArgumentError, Arguments};
+use crate::shell::row::{Row, Syntax};
+use crate::shell::suggestion;
+use crate::shell::table::TARGET;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::typed::TypedLine;
 use epaxos_protocol::id::ReplicaId;
@@ -12,6 +15,8 @@ use epaxos_protocol::id::ReplicaId;
 pub struct Line {
     pub row: &'static Row,
     pub action: Action,
+    /// The replicas that the displayed cluster must have. A cluster checks those of a script command itself.
+    pub replicas: Vec<ReplicaId>,
 }
 
 impl Line {
@@ -19,35 +24,86 @@ impl Line {
     pub fn parse(text: &str) -> Result<Option<Self>, String> {
         let text = without_sign(text);
         let words = TypedLine::without_comment(text);
-        let Some((row, rest)) = split(&words) else { return repaired(text) };
-        let action = match row.syntax {
-            Syntax::Released => {
-                // The parser of scripts warns about the spelling, so it gets the line as it is.
-                let is_literal = row.is_script() && !rest.is_empty();
-                let named = format!("{} {rest}", row.name());
-                let line = prompt_command::parse(if is_literal { text } else { &named })?;
-                return Ok(line.map(|line| Self { row, action: Action::Released(line) }));
+        match split(&words) {
+            Some((row, "")) => Self::of_name(row).map(Some),
+            Some((row, rest)) if !matches!(row.syntax, Syntax::Script) => {
+                Self::read(row, rest).map(Some)
             }
-            Syntax::Arguments(parser) => parser(rest)?,
-            _ if !rest.is_empty() => return Err(prompt_command::no_arguments(row.name(), rest)),
-            Syntax::Key(command) => Action::key(command),
+            // The grammar repairs some spellings, so it gets the line as it is.
+            Some(_) => Self::of_script(text),
+            None => Self::of_script(text)
+                .map_err(|error| suggestion::for_unknown(&words).unwrap_or(error)),
+        }
+    }
+
+    /// Returns the line that has only the name of a row.
+    pub fn of_name(row: &'static Row) -> Result<Self, String> {
+        match (row.syntax, row.key_command()) {
+            // An incomplete script command such as `drop` applies to the selection.
+            (Syntax::Script, Some(key)) => {
+                Self::read(row, "").or(Ok(Self::new(row, Action::Key(key))))
+            }
+            (_, Some(key)) => Ok(Self::new(row, Action::Key(key))),
+            (_, None) => Self::read(row, ""),
+        }
+    }
+
+    /// Lets a row read its arguments.
+    pub fn read(row: &'static Row, text: &str) -> Result<Self, String> {
+        let name = row.name();
+        let action = match row.syntax {
+            Syntax::Arguments(reader) => {
+                let mut arguments = Arguments::new(text);
+                let line = reader(&mut arguments)
+                    .and_then(|action| Ok(Self { row, action, replicas: arguments.finish()? }));
+                return line.map_err(|error| sentence(row, error));
+            }
+            _ if !text.is_empty() => {
+                return Err(format!("{name} takes no arguments; remove \"{text}\""));
+            }
+            Syntax::Script => Action::Script(
+                ScriptCommand::from_words([name.to_owned()]).map_err(|error| error.to_string())?,
+            ),
             Syntax::Bare(action) => action(),
+            Syntax::Key => {
+                Action::Key(row.key_command().expect("a row without an action has a key"))
+            }
         };
-        Ok(Some(Self { row, action }))
+        Ok(Self::new(row, action))
+    }
+
+    fn new(row: &'static Row, action: Action) -> Self {
+        let replicas = match &action {
+            // The monitor answers it, so no cluster checks it.
+            Action::Script(ScriptCommand::Why(asked)) => {
+                asked.question().map(|question| question.replicas()).unwrap_or_default()
+            }
+            _ => Vec::new(),
+        };
+        Self { row, action, replicas }
+    }
+
+    fn of_script(text: &str) -> Result<Option<Self>, String> {
+        let command = ScriptCommand::parse(text).map_err(|error| error.to_string())?;
+        Ok(command.map(|command| {
+            let row = Row::named(command.name()).expect("every script command has a row");
+            Self::new(row, Action::Script(command))
+        }))
     }
 
     /// Returns the script command, if the line is one.
     pub fn script(&self) -> Option<&ScriptCommand> {
         match &self.action {
-            Action::Released(PromptLine::Cluster(command)) => Some(command),
+            Action::Script(command) => Some(command),
             _ => None,
         }
     }
 
-    /// Returns the command of a key, if the line is one.
+    /// Returns the command of the key that does the same.
     pub fn key(&self) -> Option<UiCommand> {
         match self.action {
-            Action::Released(PromptLine::Screen(ScreenCommand::Ui(command))) => Some(command),
+            Action::Key(command) => Some(command),
+            Action::Stop => Some(UiCommand::Play),
             _ => None,
         }
     }
@@ -55,29 +111,28 @@ impl Line {
     /// Whether the line is only the name of a command that is meant to have arguments.
     pub fn lacks_arguments(&self) -> bool {
         let takes_arguments = self.row.is_script() || !self.row.arguments().is_empty();
-        let is_speed = matches!(&self.action, Action::Released(PromptLine::Screen(ScreenCommand::Speed(rate))) if rate.is_empty());
-        takes_arguments && self.key().is_some() || is_speed
-    }
-
-    pub fn is_reset(&self) -> bool {
-        self.action == Action::Released(PromptLine::Screen(ScreenCommand::Reset))
+        takes_arguments && self.key().is_some()
     }
 }
 
-impl Action {
-    pub fn key(command: UiCommand) -> Self {
-        Self::Released(PromptLine::Screen(ScreenCommand::Ui(command)))
-    }
-
-    pub fn script(command: ScriptCommand) -> Self {
-        Self::Released(PromptLine::Cluster(command))
-    }
+/// Returns why a valid line may not do what the user means.
+pub fn warning(line: &str) -> Option<String> {
+    TypedLine::parse(line).ok()??.warning
 }
 
 /// Removes the sign that the palette, the lessons and the hints put before a command.
 pub fn without_sign(text: &str) -> &str {
     let text = text.trim_start_matches('\u{feff}').trim();
     text.strip_prefix([':', '>', '→']).unwrap_or(text).trim_start()
+}
+
+fn sentence(row: &Row, error: ArgumentError) -> String {
+    let reason = match error {
+        ArgumentError::Missing(what) => format!("{} needs {what}", row.name()),
+        ArgumentError::Surplus(word) => format!("'{}' is one word too many", word.escape_debug()),
+        ArgumentError::Invalid(sentence) => return sentence,
+    };
+    format!("{reason}; for example: {}", row.example().unwrap_or_default())
 }
 
 /// Returns the row of a line, and its arguments. Before arguments, the shorter name counts.
@@ -101,33 +156,3 @@ fn split(text: &str) -> Option<(&'static Row, &str)> {
     };
     Row::named(name).map(|row| (row, rest.trim())).or_else(of_two_words)
 }
-
-/// Parses a line that begins with no name. The script language has comments, and repairs some spellings.
-fn repaired(text: &str) -> Result<Option<Line>, String> {
-    let command = ScriptCommand::parse(text)
-        .map_err(|error| misspelling(text).unwrap_or_else(|| error.to_string()))?;
-    Ok(command.map(|command| {
-        let (row, _) = split(&command.to_string()).expect("every script command has a row");
-        Line { row, action: Action::script(command) }
-    }))
-}
-
-/// Returns the error for a word that resembles a command which scripts do not have.
-fn misspelling(text: &str) -> Option<String> {
-    let word = text.split_whitespace().next()?;
-    let typed = word.to_lowercase();
-    if let Ok(replica) = text.trim_start_matches("at ").parse::<ReplicaId>() {
-        return Some(format!(
-            "this is not a command; @{replica} sends later proposals to {replica}"
-        ));
-    }
-    let rated = Row::all()
-        .filter(|row| row.name().len().abs_diff(typed.len()) <= 2)
-        .map(|row| (strsim::normalized_damerau_levenshtein(&typed, row.name()), row));
-    let (similarity, row) = rated.max_by(|(one, _), (other, _)| one.total_cmp(other))?;
-    (similarity >= SIMILARITY_MIN && !row.is_script())
-        .then(|| format!("unknown command '{}'; did you mean {}?", word.escape_debug(), row.name()))
-}
-
-/// The least similarity of a word to the command that is suggested for it, from 0 to 1.
-const SIMILARITY_MIN: f64 = 0.75;

@@ -1,17 +1,97 @@
-//! Builds, finds and describes the rows of the table.
+//! A row of the table: how it is built, and how it describes its command.
 
 use std::sync::LazyLock;
 
 use crate::command::UiCommand;
 use crate::keys::KeyBindings;
-use crate::shell::arguments::Completer;
-use crate::shell::table::{Action, Row, Syntax, TOPICS, When};
-use crate::timeline_command;
+use crate::shell::action::Action;
+use crate::shell::arguments::{ArgumentError, Arguments};
+use crate::shell::tab::Completer;
 use crate::usage::CommandUsage;
-use epaxos_core::observe::former_names::Named;
 use epaxos_core::script::grammar::ScriptCommand;
 
+/// A command.
+pub struct Row {
+    /// The name, with the arguments and the description if the row has its own.
+    pub usage: CommandUsage,
+    pub aliases: &'static [&'static str],
+    /// The command of the key that does the same as the name alone, and its name in key files.
+    pub key: Option<(UiCommand, &'static str)>,
+    pub syntax: Syntax,
+    example: Option<&'static str>,
+    pub completer: Completer,
+    pub needs: Needs,
+    pub when: When,
+}
+
+/// How a line becomes an action.
+#[derive(Clone, Copy, Debug)]
+pub enum Syntax {
+    /// The row only gives a name to its key.
+    Key,
+    /// The grammar of scripts reads the line.
+    Script,
+    /// A command without arguments.
+    Bare(fn() -> Action),
+    /// A command that reads the text after its name.
+    Arguments(Reader),
+}
+
+pub type Reader = fn(&mut Arguments) -> Result<Action, ArgumentError>;
+
+/// What a command needs from the front end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Needs {
+    Nothing,
+    /// A terminal or a web page.
+    Screen,
+    /// A terminal or the plain monitor.
+    Process,
+    Terminal,
+    Page,
+}
+
+/// When a command has an effect. For the command of a key, its pane has a say too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum When {
+    Always,
+    /// Always, although it is a script command and the cluster may be read-only.
+    EvenReadOnly,
+    Running,
+    Paused,
+    Playing,
+    Steppable,
+    Previewable,
+    Resettable,
+    OwnReplicas,
+    Breakpoint,
+    HoldRule,
+    HeldMessage,
+    CutLink,
+    CrashedReplica,
+    Timer,
+    Challenge,
+    LessonOrChallenge,
+}
+
 impl Row {
+    pub(super) const fn new(needs: Needs, name: &'static str) -> Self {
+        Self {
+            usage: CommandUsage { name, arguments: "", about: "" },
+            aliases: &[],
+            key: None,
+            syntax: Syntax::Key,
+            example: None,
+            completer: |_| Vec::new(),
+            needs,
+            when: When::Always,
+        }
+    }
+
+    pub(super) const fn script(name: &'static str) -> Self {
+        Self { syntax: Syntax::Script, ..Self::new(Needs::Nothing, name) }
+    }
+
     pub(super) const fn also(self, aliases: &'static [&'static str]) -> Self {
         Self { aliases, ..self }
     }
@@ -21,15 +101,21 @@ impl Row {
     }
 
     pub(super) const fn key(self, command: UiCommand) -> Self {
-        Self { syntax: Syntax::Key(command), ..self }
+        let name = self.usage.name;
+        self.key_named(name, command)
+    }
+
+    pub(super) const fn key_named(self, name: &'static str, command: UiCommand) -> Self {
+        Self { key: Some((command, name)), ..self }
     }
 
     pub(super) const fn means(self, action: fn() -> Action) -> Self {
         Self { syntax: Syntax::Bare(action), ..self }
     }
 
-    pub(super) const fn reads(self, parser: fn(&str) -> Result<Action, String>) -> Self {
-        Self { syntax: Syntax::Arguments(parser), ..self }
+    /// `example` is a valid line, for the help and for errors.
+    pub(super) const fn reads(self, example: &'static str, reader: Reader) -> Self {
+        Self { syntax: Syntax::Arguments(reader), example: Some(example), ..self }
     }
 
     pub(super) const fn tab(self, completer: Completer) -> Self {
@@ -38,23 +124,6 @@ impl Row {
 
     pub(super) const fn when(self, when: When) -> Self {
         Self { when, ..self }
-    }
-
-    pub fn all() -> impl Iterator<Item = &'static Row> {
-        TOPICS.iter().flat_map(|topic| topic.rows)
-    }
-
-    /// Returns the row with this name, alias or former name, in capital or small letters.
-    pub fn named(name: &str) -> Option<&'static Row> {
-        let name = name.to_ascii_lowercase();
-        let name = Named::KeyCommand.present(Named::ScriptCommand.present(&name));
-        Self::all().find(|row| row.name().eq_ignore_ascii_case(name) || row.aliases.contains(&name))
-    }
-
-    /// Returns the row that does what a key does.
-    pub fn of_key(command: UiCommand) -> &'static Row {
-        let mut rows = Self::named(command.name()).into_iter().chain(Self::all());
-        rows.find(|row| row.key_command() == Some(command)).expect("every key command has a row")
     }
 
     pub fn name(&self) -> &'static str {
@@ -66,25 +135,39 @@ impl Row {
         std::iter::once(self.name()).chain(self.aliases.iter().copied())
     }
 
-    /// Returns the command of the key that does the same as the name without arguments.
+    /// Returns the aliases, and the name in key files if that is another one.
+    pub fn other_names(&self) -> impl Iterator<Item = &'static str> {
+        let of_key = self.key.map(|(_, name)| name).filter(|name| *name != self.name());
+        self.aliases.iter().copied().chain(of_key)
+    }
+
     pub fn key_command(&self) -> Option<UiCommand> {
-        match self.syntax {
-            Syntax::Key(command) => Some(command),
-            Syntax::Bare(_) => None,
-            Syntax::Released => UiCommand::parse(self.name()),
-            Syntax::Arguments(parser) => UiCommand::parse(self.name())
-                .filter(|command| parser("") == Ok(Action::key(*command))),
+        self.key.map(|(command, _)| command)
+    }
+
+    /// Returns the action, if the row shows a screen or a pane.
+    pub fn view(&self) -> Option<Action> {
+        match (self.key_command(), self.syntax) {
+            (Some(show @ UiCommand::Show(_)), _) => Some(Action::Key(show)),
+            (_, Syntax::Bare(action)) => {
+                Some(action()).filter(|own| matches!(own, Action::Enlarge(_)))
+            }
+            _ => None,
         }
     }
 
     /// Returns the arguments and the description, unless they are those of a script command or a key.
     pub fn own_usage(&self) -> Option<&CommandUsage> {
-        let own = Some(&self.usage).filter(|usage| !usage.about.is_empty());
-        own.or_else(|| timeline_command::usage(self.name()))
+        Some(&self.usage).filter(|usage| !usage.about.is_empty())
     }
 
     pub fn arguments(&self) -> &'static str {
-        self.own_usage().map_or("", |usage| usage.arguments)
+        self.usage.arguments
+    }
+
+    /// Returns a valid line, if the command takes arguments.
+    pub fn example(&self) -> Option<&'static str> {
+        self.example.or_else(|| ScriptCommand::example(self.name()))
     }
 
     /// Whether scripts have the command too.
@@ -106,31 +189,5 @@ impl Row {
     fn script_description(&self) -> Option<&'static str> {
         static SCRIPT: LazyLock<Vec<(String, String)>> = LazyLock::new(ScriptCommand::list);
         SCRIPT.iter().find(|(name, _)| name == self.name()).map(|(_, about)| about.as_str())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_name_has_one_row() {
-        let mut seen = std::collections::BTreeSet::new();
-        for name in Row::all().flat_map(Row::names) {
-            assert!(seen.insert(name), "{name} has two rows");
-        }
-        for topic in TOPICS {
-            assert!(!seen.contains(topic.word), "help {} has two meanings", topic.word);
-        }
-    }
-
-    #[test]
-    fn each_released_command_has_a_row() {
-        let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
-        let timeline = timeline_command::USAGES.iter().map(|usage| usage.name.to_owned());
-        let keys = UiCommand::all().map(|command| Row::of_key(command).name().to_owned());
-        for name in script.chain(timeline).chain(keys) {
-            assert_eq!(Row::named(&name).map(Row::name), Some(name.as_str()));
-        }
     }
 }

@@ -6,8 +6,9 @@
 
 use std::time::Duration;
 
-use crate::ids::Screen;
-use crate::shell::table::Row;
+use crate::command::UiCommand;
+use crate::shell::row::Row;
+use crate::shell::table::TARGET;
 
 /// A letter that has acted as a key, and may begin a command.
 #[derive(Clone, Copy, Debug)]
@@ -36,11 +37,11 @@ impl Names {
             return rows.any(|row| {
                 row.is_script()
                     || !row.arguments().is_empty()
-                    || ["quit", "@R"].contains(&row.name())
+                    || row.name() == TARGET
+                    || row.key_command() == Some(UiCommand::Quit)
             });
         }
         Row::all().flat_map(Row::names).any(|name| name.starts_with(text))
-            || Screen::ALL.iter().any(|screen| screen.name().to_lowercase().starts_with(text))
     }
 }
 

@@ -82,7 +82,7 @@ fn script_commands_take_precedence_over_screen_commands() {
     let mut user = User::new(LARGE);
     enter(&mut user, "drop");
     assert_eq!(user.app.prompt.text(), "drop");
-    assert!(user.text().contains("usage: drop"), "{}", user.text());
+    assert!(user.text().contains("for example: drop R0-1"), "{}", user.text());
 }
 
 /// After any command, typed text goes to the prompt and triggers no key bindings.

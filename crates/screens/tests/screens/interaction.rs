@@ -252,7 +252,7 @@ fn a_rejected_line_stays_at_the_prompt() {
     user.type_in("put ключ");
     user.press("Enter");
     assert_eq!(user.app.prompt.text(), "put ключ");
-    assert!(user.text().contains("<VALUE>"));
+    assert!(user.text().contains("put needs the value"));
     user.type_in(" ценность");
     user.press("Enter");
     assert_eq!(user.app.prompt.text(), "");

@@ -109,7 +109,7 @@ fn a_near_guess_leads_on() {
     for (line, expected) in [
         ("back #5", "goto #5"),
         ("slow path", "slow path: "),
-        ("put x", "usage: put"),
+        ("put x", "for example: put x 1"),
         ("hand in wins.txt", "hand in takes no arguments"),
         ("@R2 # a note", "proposals go to R2"),
         ("dependency graph", "[3 Graph]"),

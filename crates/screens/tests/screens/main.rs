@@ -74,6 +74,7 @@ mod traps;
 mod true_lines;
 mod true_story;
 mod typing;
+mod unknown_names;
 mod user;
 mod viewer;
 mod waiting;

@@ -123,7 +123,8 @@ fn the_prompt_leaves_a_removed_replica() {
         command(&mut user, line);
     }
     assert_shows(&user, &["R0.1 X put x 1"]);
-    assert_eq!(user.app.context.set_target("R4"), Err("R4 is removed; choose a member".to_owned()));
+    crate::shell::go(&mut user, "@R4");
+    assert_shows(&user, &["R4 is removed; choose a member"]);
 }
 
 #[test]

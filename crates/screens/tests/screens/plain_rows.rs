@@ -107,6 +107,13 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     ("learn five", "answer-d", "", "Wrong. Any."),
     ("learn five", "answer-e", "", "Wrong. Any."),
     (WRITTEN, "screen trace", "", "#4 R0 reply script#1: ok"),
+    (WRITTEN, "overview", "", "executed\n\nDependency graph"),
+    (WRITTEN, "logs", "", "Log of R4: 1 instance"),
+    (WRITTEN, "trace", "", "#4 R0 reply script#1: ok"),
+    (WRITTEN, "graph", "", "R0.0 put x 1: executed, seq=1 deps={}"),
+    (WRITTEN, "dependencies", "", "R0.0 put x 1: executed, seq=1 deps={}"),
+    (WRITTEN, "metrics", "", "Commit                  4    4    0"),
+    (WRITTEN, "messages", "", "Commit                  4    4    0"),
     (WRITTEN, "show-graph", "", "R0.0 put x 1: executed, seq=1 deps={}"),
     (WRITTEN, "show-metrics", "", "Commit                  4    4    0"),
     (WRITTEN, "token", "", "epaxos:"),
@@ -137,17 +144,28 @@ fn long_every_row_prints_its_result() {
 }
 
 #[test]
-fn every_other_row_says_that_it_needs_the_screen() {
+fn every_other_row_prints_a_result_or_says_that_it_needs_the_screen() {
     let mut user = Lines::new(PlainMonitor::new);
+    let offered = user.enter("help all");
     for name in names() {
         let is_of_row = |line: &str| {
             line.strip_prefix(&name)
                 .is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '2']))
         };
-        if !ROWS.iter().any(|(_, line, ..)| is_of_row(line)) {
-            let said = user.enter(example(&name).0);
+        if ROWS.iter().any(|(_, line, ..)| is_of_row(line)) {
+            continue;
+        }
+        let line = example(&name).0;
+        if offered
+            .lines()
+            .any(|listed| listed.starts_with(&format!("{name} ")) && is_of_row(listed))
+        {
+            let said = output(WRITTEN, &line);
+            assert!(!said.is_empty() && !said.contains("Error: "), "{name}: {said}");
+        } else {
+            let said = user.enter(&line);
             assert!(said.starts_with("Error: this command needs the screen"), "{name}: {said}");
         }
     }
-    assert!(output(PAUSED, "drop").contains("usage: drop <"));
+    assert!(output(PAUSED, "drop").contains("drop needs the message; for example: drop R0-1"));
 }

@@ -8,7 +8,7 @@ use epaxos_screens::completion::{KnownNames, candidates};
 use epaxos_screens::context::Severity;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::{ScreenEvent, prompt_command};
+use epaxos_screens::{ScreenEvent, key_bindings, prompt_command};
 use fastrand::Rng;
 
 use crate::SMALL;
@@ -16,8 +16,8 @@ use crate::scripted_cluster::ScriptedCluster;
 use crate::size::scaled;
 use crate::user::User;
 
-/// For each command that needs them: a line with arguments, and the way to a place where it has an effect.
-/// All others work by their name in [`ScriptedCluster::held`].
+/// Lines with the way to a place where they have an effect. All other commands work in
+/// [`ScriptedCluster::held`], with the example in their help, or else by their name.
 const EXAMPLES: &[(&str, &str)] = &[
     ("put y 2", ""),
     ("get x", ""),
@@ -33,6 +33,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("faster", "slow"),
     ("preview R1-1", ""),
     ("deliver R1-1", ""),
+    ("drop R1-1", ""),
     ("dup R1-1", ""),
     ("wake R0", ""),
     ("clock R0 1s", ""),
@@ -40,6 +41,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("why R0.0", ""),
     ("observer R1", ""),
     ("answered", "branch"),
+    ("unbreak path=slow", "break path=slow"),
     ("until path=slow", ""),
     ("find path=slow", ""),
     ("cancel", "find path=slow"),
@@ -84,6 +86,9 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("answer-d", "learn five"),
     ("answer-e", "learn five"),
     ("screen graph", ""),
+    ("cluster", "present"),
+    ("sites", "topology revisited-5"),
+    ("to scale", "topology revisited-5"),
     ("filter Commit", ""),
     ("theme light", ""),
     ("show-lanes", "space-time; hide-lane"),
@@ -107,12 +112,21 @@ pub fn names() -> Vec<String> {
     names
 }
 
-pub fn example(name: &str) -> (&str, &'static str) {
+/// Returns a line for a command, and the way to its place.
+pub fn example(name: &str) -> (String, &'static str) {
     let is_of_name = |line: &str| {
         line.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '2']))
     };
-    let found = EXAMPLES.iter().find(|(line, _)| is_of_name(line) && name != "next");
-    found.copied().unwrap_or((name, ""))
+    match EXAMPLES.iter().find(|(line, _)| is_of_name(line) && name != "next") {
+        Some((line, way)) => ((*line).to_owned(), way),
+        None => (example_in_help(name).unwrap_or_else(|| name.to_owned()), ""),
+    }
+}
+
+pub fn example_in_help(name: &str) -> Option<String> {
+    let help = prompt_command::explain(name, &key_bindings()).unwrap_or_default();
+    let own = help.iter().find_map(|line| line.strip_prefix("For example: "));
+    own.or(ScriptCommand::example(name)).map(str::to_owned)
 }
 
 /// Returns a person at the prompt, whose keys take time.
@@ -194,7 +208,7 @@ fn before_example(name: &str) -> User {
 fn long_every_row_works_typed_and_pasted() {
     let mut wrong = Vec::new();
     for name in names() {
-        let (line, _) = example(&name);
+        let line = &example(&name).0;
         let mut typed = before_example(&name);
         type_line(&mut typed, 0, line);
         wrong.extend(refusal(&typed).map(|reason| format!("{line}: {reason}")));
@@ -274,7 +288,7 @@ fn long_a_typed_line_does_what_it_says_and_nothing_else() {
     for seed in 0..scaled(800) {
         let mut random = Rng::with_seed(!seed);
         let (mut typed, way) = somewhere(seed);
-        let (line, _) = example(random.choice(&names).unwrap());
+        let line = &example(random.choice(&names).unwrap()).0;
         let is_at_prompt = typed.app.mode == Mode::Prompt;
         // The key for a step cannot wait for the next letter, and nothing takes back a new delivery.
         let delivers = typed.focused() != PaneId::Lesson && !typed.app.context.has_next_step();

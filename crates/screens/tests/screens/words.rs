@@ -82,9 +82,11 @@ fn the_words_of_a_learner_lead_to_lessons_and_steps() {
 
 #[test]
 fn a_mistake_keeps_its_error() {
-    for (line, error) in
-        [("putt x 1", "did you mean put?"), ("put", "usage"), ("lesson 99", "unknown lesson")]
-    {
+    for (line, error) in [
+        ("putt x 1", "did you mean put?"),
+        ("put", "for example: put x 1"),
+        ("lesson 99", "unknown lesson"),
+    ] {
         let text = command(&mut User::new(LARGE), line);
         assert!(text.contains(error), "{text}");
     }

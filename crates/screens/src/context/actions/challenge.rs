@@ -26,6 +26,14 @@ impl Context {
         self.challenge.as_deref().filter(|active| active.rescue.is_none())
     }
 
+    /// Refuses a command that would make moves for the user.
+    pub(super) fn check_no_challenge(&self) -> Result<(), String> {
+        match self.challenge_in_force() {
+            Some(_) => Err("in a challenge, you make every move yourself".to_owned()),
+            None => Ok(()),
+        }
+    }
+
     /// Whether the screen shows the user's own moves in a challenge.
     pub(crate) fn makes_moves(&self) -> bool {
         self.challenge.as_deref().is_some_and(ActiveChallenge::shows_own_moves)

@@ -5,7 +5,8 @@ use crate::context::faults::is_faulty;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use crate::keys::KeyContext;
-use crate::shell::table::{Row, When};
+use crate::rates::RateChange;
+use crate::shell::row::{Row, When};
 use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::script::grammar::ScriptCommand;
@@ -23,9 +24,8 @@ impl Context {
             UiCommand::StepAll => self.submit(ScriptCommand::Step { count: StepCount::All }),
             UiCommand::Round => self.submit(ScriptCommand::Round),
             UiCommand::Play => self.play(),
-            UiCommand::Faster | UiCommand::Slower => {
-                self.change_speed(command == UiCommand::Faster);
-            }
+            UiCommand::Faster => self.change_speed(RateChange::Faster),
+            UiCommand::Slower => self.change_speed(RateChange::Slower),
             UiCommand::Present => self.toggle_presentation(),
             UiCommand::Release => self.submit(ScriptCommand::Release { which: Vec::new() }),
             UiCommand::Wake => {
@@ -105,9 +105,8 @@ impl Context {
             UiCommand::HealAll => {
                 LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
             }
-            UiCommand::Faster | UiCommand::Slower => {
-                self.can_change_speed(command == UiCommand::Faster)
-            }
+            UiCommand::Faster => self.can_change_speed(RateChange::Faster),
+            UiCommand::Slower => self.can_change_speed(RateChange::Slower),
             UiCommand::Present
             | UiCommand::CrashOrRestart
             | UiCommand::Observer
@@ -133,11 +132,6 @@ impl Context {
             UiCommand::HealAll => Some("heal"),
             _ => None,
         }
-    }
-
-    /// Whether a script command can have an effect now. Only its name is known.
-    pub fn can_run_script(&self, name: &str) -> bool {
-        Row::named(name).map_or(!self.is_read_only(), |row| self.is_available(row))
     }
 
     /// Whether a command of the table can have an effect now.

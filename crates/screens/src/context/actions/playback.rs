@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::command::UiCommand;
 use crate::context::{Context, Severity};
-use crate::rates::{DEFAULT_RATE, PRESENTATION_RATE, RATES, rates};
+use crate::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::DupTarget;
@@ -23,17 +23,10 @@ impl Context {
         self.report_rate();
     }
 
-    /// Sets the rate, in steps per second or as `faster` or `slower`.
-    pub(super) fn set_rate(&mut self, steps: &str) -> Result<(), String> {
-        if let "faster" | "slower" = steps {
-            self.playback.rate = self.playback.next_rate(steps == "faster");
-            return Ok(());
-        }
-        let named = RATES.iter().position(|(.., name)| *name == steps);
-        let known = rates().join(", ");
-        let known = || format!("speed needs faster, slower, or steps per second: {known}");
-        self.playback.rate = named.ok_or_else(known)?;
-        Ok(())
+    /// Sets the rate, and shows it.
+    pub(crate) fn set_rate(&mut self, change: RateChange) {
+        self.playback.rate = self.playback.rate_after(change);
+        self.report_rate();
     }
 
     /// Shows the rate.

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use crate::context::{Context, Severity};
+use crate::rates::RateChange;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::stepping::steppable;
@@ -149,32 +150,35 @@ impl Context {
         self.can_pass_time() && !self.playback.on && (self.has_real_time() || !only_steps)
     }
 
-    pub(super) fn can_change_speed(&self, faster: bool) -> bool {
+    pub(super) fn can_change_speed(&self, change: RateChange) -> bool {
         if self.is_speed_of_cluster() {
-            self.next_slow_motion(faster).is_some()
+            self.next_slow_motion(change).is_some()
         } else {
-            self.playback.next_rate(faster) != self.playback.rate
+            self.playback.rate_after(change) != self.playback.rate
         }
     }
 
     /// Changes the speed that the player shows.
-    pub(super) fn change_speed(&mut self, faster: bool) {
+    pub(super) fn change_speed(&mut self, change: RateChange) {
         if !self.is_speed_of_cluster() {
-            self.playback.rate = self.playback.next_rate(faster);
-            self.report_rate();
-        } else if let Some(slow) = self.next_slow_motion(faster) {
+            self.set_rate(change);
+        } else if let Some(slow) = self.next_slow_motion(change) {
             self.feedback.message = None;
             self.submit(ScriptCommand::Slow { duration: Some(slow) });
         }
     }
 
     /// Returns the next faster or slower motion of the cluster, if there is one.
-    fn next_slow_motion(&self, faster: bool) -> Option<SlowMotion> {
+    fn next_slow_motion(&self, change: RateChange) -> Option<SlowMotion> {
         let now = self.view.conditions.slow.hop().unwrap_or_default();
         // In a browser, a message at full speed would take no time at all.
         let hops = &HOPS[usize::from(self.front_end().is_in_browser())..];
         let mut hops = hops.iter().map(|millis| Duration::from_millis(*millis));
-        let next = if faster { hops.rfind(|hop| *hop < now) } else { hops.find(|hop| *hop > now) };
+        let next = if change == RateChange::Faster {
+            hops.rfind(|hop| *hop < now)
+        } else {
+            hops.find(|hop| *hop > now)
+        };
         next.filter(|_| !self.is_read_only() && !self.view.config.external).map(SlowMotion::new)
     }
 }

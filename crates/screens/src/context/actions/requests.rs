@@ -6,7 +6,7 @@ use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
 use crate::shell::help;
-use crate::shell::table::{Row, When};
+use crate::shell::row::{Row, When};
 use epaxos_core::control::cluster::ProposalResult;
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::control::request::Report;

@@ -9,18 +9,15 @@ use crate::effect::UiEffect;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::{ParseError, ScriptCommand};
+use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::ScriptRequest;
-use epaxos_core::script::words::StepCount;
+use epaxos_core::script::words::{BreakpointTerm, StepCount};
 use epaxos_core::timeline::goal::Goal;
 
 impl Context {
     /// Executes `until`.
-    pub(super) fn execute_until(&mut self, words: &str) -> Result<(), String> {
-        let goal = Goal::parse(words)?;
-        if let Some(id) = goal.replicas().find(|id| id.index() >= self.view.replicas.len()) {
-            return Err(self.unknown_replica(id));
-        }
+    pub(crate) fn execute_until(&mut self, goal: Goal) -> Result<(), String> {
+        self.check_no_challenge()?;
         if let Some(at) = self.already_met_at(&goal) {
             self.notify(already_met_message(&goal, at, self.view.log.len()), Severity::Plain);
             return Ok(());
@@ -37,25 +34,21 @@ impl Context {
             });
             return Ok(());
         }
-        self.start_until(goal, words)
+        self.start_until(goal)
     }
 
     /// Runs the live cluster. Sets a breakpoint if one can express the goal; otherwise the screen
     /// checks each new entry.
-    fn start_until(&mut self, goal: Goal, words: &str) -> Result<(), String> {
+    fn start_until(&mut self, goal: Goal) -> Result<(), String> {
         self.end_until();
-        let sentence = |error: ParseError| error.to_string();
-        let (mut unbreak, mut breakpoint) = (None, None);
+        let mut unbreak = None;
         if goal.is_breakpoint() {
-            breakpoint = ScriptCommand::parse(&format!("break {words}")).map_err(sentence)?;
-            if let Some(ScriptCommand::Break { terms }) = &breakpoint {
-                let wanted = epaxos_core::script::words::BreakpointTerm::together(terms);
-                let own = !self.view.conditions.breakpoints.contains(&wanted);
-                unbreak = own.then(|| ScriptCommand::Unbreak { terms: terms.clone() });
-            }
-        }
-        if let Some(breakpoint) = breakpoint {
-            self.request(breakpoint);
+            let words = goal.to_string();
+            let terms: Vec<_> = words.split(' ').map(str::parse).collect::<Result<_, String>>()?;
+            let is_own =
+                !self.view.conditions.breakpoints.contains(&BreakpointTerm::together(&terms));
+            unbreak = is_own.then(|| ScriptCommand::Unbreak { terms: terms.clone() });
+            self.request(ScriptCommand::Break { terms });
         }
         self.notify(format!("running until {goal}"), Severity::Plain);
         self.mark_step_start(&ScriptCommand::Step { count: StepCount::All });

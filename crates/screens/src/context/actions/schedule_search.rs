@@ -16,13 +16,10 @@ use epaxos_protocol::rules::removed::RemovedRule;
 impl Context {
     /// Starts the search for a schedule that reaches a goal.
     pub(super) fn find(&mut self, goal: Goal) -> Result<(), String> {
+        self.check_no_challenge()?;
         self.timeline.run_tree.check_reproducible()?;
         if RemovedRule::of(self.view.config.options.rules).is_some() {
             return Err("find cannot search a run with a rule off".to_owned());
-        }
-        let replicas = self.view.replicas.len();
-        if let Some(id) = goal.replicas().find(|id| id.index() >= replicas) {
-            return Err(self.unknown_replica(id));
         }
         if let Some(search) = &self.jobs.search {
             return Err(format!("a search for {} is still running; cancel stops it", search.goal));
@@ -67,7 +64,7 @@ impl Context {
     }
 
     /// Cancels the search, or the run of `until`.
-    pub(super) fn cancel(&mut self) -> Result<(), String> {
+    pub fn cancel(&mut self) -> Result<(), String> {
         let Some(search) = self.jobs.search.take() else {
             if self.jobs.until.is_none() {
                 return Err("no search is running".to_owned());

@@ -17,6 +17,7 @@ use epaxos_core::observe::replay_step::ReplayInput;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::link;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
 use epaxos_core::timeline::what_if::StepChange;
@@ -312,26 +313,20 @@ impl Context {
         self.navigate(Navigation::LastStep);
     }
 
-    /// Executes a command for time travel or branches, and returns the actions to perform outside
-    /// the screen.
-    pub(super) fn execute_timeline_command(
+    /// Executes a command for time travel or branches.
+    pub(crate) fn execute_timeline_command(
         &mut self,
         command: TimelineCommand,
     ) -> Result<(), String> {
         match command {
-            TimelineCommand::Find(_) | TimelineCommand::Until(_) | TimelineCommand::WhatIf(..)
-                if self.challenge_in_force().is_some() =>
-            {
-                Err("in a challenge, you make every move yourself".to_owned())
-            }
             TimelineCommand::Find(goal) => self.find(goal),
-            TimelineCommand::Until(words) => self.execute_until(&words),
+            TimelineCommand::Until(words) => self.execute_until(Goal::parse(&words)?),
             TimelineCommand::Token => {
                 self.feedback.message = None;
                 self.feedback.effects.push(UiEffect::CopyToken);
                 Ok(())
             }
-            TimelineCommand::Share if !self.front_end().offers_name("share") => {
+            TimelineCommand::Share if !self.front_end().is_in_browser() => {
                 Err("only the web page has links; here, token copies this branch".to_owned())
             }
             TimelineCommand::Share => {
@@ -340,7 +335,7 @@ impl Context {
                 self.feedback.effects.push(UiEffect::CopyLink(fragment));
                 Ok(())
             }
-            TimelineCommand::RunLive if !self.front_end().offers_name("run-live") => {
+            TimelineCommand::RunLive if self.front_end().is_in_browser() => {
                 Err("a web page has no gRPC; give the link of share to epaxos-tui replay --live"
                     .into())
             }
@@ -481,6 +476,7 @@ impl Context {
         change: &StepChange,
         name: Option<&str>,
     ) -> Result<(), String> {
+        self.check_no_challenge()?;
         let (of, here) = self.timeline.position();
         let default = || self.selection.focused.entry.or(here.checked_sub(1));
         let at = at.or_else(default).ok_or("the run has no step to change")?;

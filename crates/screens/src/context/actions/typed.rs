@@ -1,9 +1,7 @@
 //! Executes the commands that the user types at the prompt, as far as they concern the shared state.
 
 use crate::context::{Context, Navigation, Severity};
-use crate::effect::UiEffect;
 use crate::glossary;
-use crate::prompt_command::ScreenCommand;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::why::QuestionSubject;
 use epaxos_core::script::words::StepCount;
@@ -31,77 +29,24 @@ impl Context {
         Ok(())
     }
 
-    /// Executes a typed command of the screen, or returns why it is invalid.
-    pub fn execute_screen_command(&mut self, command: ScreenCommand) -> Result<(), String> {
-        match command {
-            ScreenCommand::Observe(observer) => {
-                if let Some(id) = observer.filter(|id| id.index() >= self.replicas()) {
-                    return Err(self.unknown_replica(id));
-                }
-                self.feedback.message = None;
-                self.selection.observer = observer;
-            }
-            ScreenCommand::Theme(theme) => {
-                self.feedback.message = None;
-                self.settings.theme = theme;
-            }
-            ScreenCommand::Speed(rate) => {
-                self.set_rate(&rate)?;
-                self.report_rate();
-            }
-            ScreenCommand::Time(command) => self.execute_timeline_command(command)?,
-            ScreenCommand::Glossary(word) => {
-                let lines = glossary::find(&word)?;
-                self.feedback.message = None;
-                self.show_result(format!("glossary {word}").trim_end().to_owned(), Ok(lines));
-            }
-            ScreenCommand::Export(export) => {
-                self.feedback.message = None;
-                self.feedback.effects.push(UiEffect::Export(export));
-            }
-            ScreenCommand::Save(save) => {
-                self.feedback.message = None;
-                self.feedback.effects.push(UiEffect::Save(save));
-            }
-            // These need the panes.
-            ScreenCommand::Ui(_)
-            | ScreenCommand::Filter(_)
-            | ScreenCommand::Demo
-            | ScreenCommand::Learn(_)
-            | ScreenCommand::Reset => {}
-        }
+    /// Explains a word of the glossary.
+    pub(crate) fn explain_term(&mut self, word: &str) -> Result<(), String> {
+        let lines = glossary::find(word)?;
+        self.show_result(format!("glossary {word}").trim_end().to_owned(), Ok(lines));
         Ok(())
     }
 
     /// Opens the prompt for commands to a replica.
     pub(crate) fn open_prompt_at(&mut self, replica: ReplicaId) {
-        if let Err(sentence) = self.check_target(replica) {
-            return self.notify(sentence, Severity::Bad);
-        }
-        self.selection.target = replica;
-        self.navigate(Navigation::Prompt(None));
-    }
-
-    /// Sends later proposals to a clicked replica, if it can take them.
-    pub(crate) fn aim_at(&mut self, replica: ReplicaId) {
-        if self.view.replica(replica).serves(replica) {
-            self.selection.target = replica;
-        }
-    }
-
-    fn check_target(&self, id: ReplicaId) -> Result<(), String> {
-        match self.view.replicas.get(id.index()) {
-            None => Err(self.unknown_replica(id)),
-            Some(it) if it.is_removed() => Err(format!("{id} is removed; choose a member")),
-            Some(_) => Ok(()),
+        match self.selection.set_target(replica, &self.view) {
+            Ok(()) => self.navigate(Navigation::Prompt(None)),
+            Err(sentence) => self.notify(sentence, Severity::Bad),
         }
     }
 
     /// Selects the replica that receives proposals which name none.
-    pub fn set_target(&mut self, replica: &str) -> Result<(), String> {
-        let replica: ReplicaId = replica.parse().map_err(|error| format!("{error}"))?;
-        self.check_target(replica)?;
-        self.selection.target = replica;
+    pub(crate) fn choose_target(&mut self, replica: ReplicaId) -> Result<(), String> {
+        self.selection.set_target(replica, &self.view)?;
         self.notify(format!("proposals go to {replica} now"), Severity::Plain);
         Ok(())
     }

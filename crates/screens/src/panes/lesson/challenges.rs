@@ -1,12 +1,13 @@
 //! Opens the challenges of the list, and goes on from one to the next.
 
-use crate::context::challenge::{ActiveChallenge, Onward};
+use crate::context::challenge::ActiveChallenge;
 use crate::context::{Context, Navigation, Severity};
 use crate::list::ListState;
 use crate::pane::Placement;
 use crate::panes::lesson::LessonPane;
 use crate::panes::lesson::challenge_page::{self, ChallengePage};
 use crate::panes::lesson::list::Row;
+use crate::shell::action::Onward;
 use epaxos_core::challenge::Challenge;
 
 impl LessonPane {
