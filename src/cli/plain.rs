@@ -15,10 +15,7 @@ use crate::tui::MonitorOptions;
 use crate::tui::clusters::ClusterLink;
 use crate::tui::visit::Visit;
 use epaxos_core::control::request::Report;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::session::ScriptRequest;
 use epaxos_protocol::command::shown;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::{App, PlainMonitor};
 
 /// Who reads the lines.
@@ -84,8 +81,11 @@ impl Dialogue {
         // The time in which a slow reader blocks the output does not count as waiting.
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         self.link.backlog.set_limit(BACKLOG_MAX);
-        if is_live {
-            self.read_first_states().await;
+        // The first line may ask for what the cluster has reported at its start, such as a stored log.
+        for _ in 0..self.link.reports.len() {
+            if let Ok(report) = self.link.reports.try_recv() {
+                self.report(report);
+            }
         }
         while !(self.monitor.has_ended() && self.monitor.is_ready()) {
             self.flush()?;
@@ -104,19 +104,6 @@ impl Dialogue {
             }
         }
         Ok(self.flush()?)
-    }
-
-    /// Processes what the cluster reports before its first command, such as a stored log. The first line may
-    /// ask for it.
-    async fn read_first_states(&mut self) {
-        let command = ScriptCommand::Help { command: None };
-        let probe = ScriptRequest { id: u64::MAX, default_replica: ReplicaId(0), command };
-        self.link.requests.send(probe).ok();
-        while let Some(report @ (Report::Event(_) | Report::Answer(_))) =
-            self.link.reports.recv().await
-        {
-            self.report(report);
-        }
     }
 
     fn report(&mut self, report: Report) {

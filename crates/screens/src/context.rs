@@ -37,6 +37,7 @@ mod offers;
 mod outage;
 mod picture_clock;
 mod progress;
+pub(crate) mod proposals;
 pub(crate) mod reach;
 mod settings;
 mod subject;

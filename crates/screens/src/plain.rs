@@ -15,7 +15,7 @@ use crate::context::{Context, LessonProgress, Severity};
 use crate::effect::UiEffect;
 use crate::overlay::Overlay;
 use crate::plain::course::{Course, steps};
-use crate::plain::turn::{Turn, Wait};
+use crate::plain::turn::{Turn, Wait, describe_open};
 use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::{self, Line};
@@ -129,17 +129,12 @@ impl PlainMonitor {
     /// Processes a report of the live cluster.
     pub fn report(&mut self, mut report: Report) {
         match &mut report {
-            Report::Answer(answer) => {
-                self.turn.on_answer(answer.clone());
-                return self.check_turn();
-            }
-            Report::Event(ClusterEvent::Step(step)) => self.turn.on_step(step),
-            Report::CommandOutput { result: Err(_), .. } => self.turn.fail(),
+            Report::Answer(_) if !self.turn.is_over() => self.turn.restart(),
             Report::CommandOutput { result: Ok(lines), .. } if !lines.is_empty() => {
                 self.tell_answers();
                 lines.retain(|line| !self.told_answers.contains(line));
             }
-            Report::Event(_) | Report::CommandOutput { .. } => {}
+            Report::Event(_) | Report::Answer(_) | Report::CommandOutput { .. } => {}
         }
         self.tell_report(report);
         self.check_turn();
@@ -151,7 +146,7 @@ impl PlainMonitor {
         hidden.chain([&mut self.app.context]).for_each(|cx| cx.extend_charts_by(time));
         if !self.is_busy()
             && self.turn.pass(time)
-            && let Some(open) = self.turn.describe_open(live_view(&self.app))
+            && let Some(open) = self.open_proposals()
         {
             self.said.push(format!("Waiting for {open}."));
         }
@@ -249,7 +244,9 @@ impl PlainMonitor {
         if self.is_busy() {
             return;
         }
-        self.turn.check(live_view(&self.app), self.wait());
+        let wait = self.wait();
+        let cx = self.app.home_mut();
+        self.turn.check(&mut cx.requests.proposals, cx.timeline.live_view(&cx.view), wait);
         if self.turn.is_over() {
             self.tell_answers();
             if let Stage::Ending(_) = self.stage {
@@ -259,15 +256,22 @@ impl PlainMonitor {
     }
 
     fn tell_answers(&mut self) {
-        for (name, answer) in self.turn.take_answers() {
-            if let Ok(outcome) = &answer.result {
-                let line = format!("{name} = {outcome}");
+        for answered in self.app.home_mut().take_answers() {
+            if let Ok(outcome) = &answered.answer.result {
+                let line = format!("{} = {outcome}", answered.name());
                 self.told_answers.insert(line.clone());
                 self.said.push(line);
             } else {
-                self.tell_report(Report::Answer(answer));
+                self.app.home_mut().show_answer(&answered, false);
+                self.tell_feedback();
             }
         }
+    }
+
+    /// Describes the proposals without an answer.
+    fn open_proposals(&self) -> Option<String> {
+        let cx = self.app.home()?;
+        describe_open(&cx.requests.proposals, cx.timeline.live_view(&cx.view))
     }
 
     fn end_input(&mut self) {
@@ -286,7 +290,7 @@ impl PlainMonitor {
     fn quit(&mut self, wait: Wait) {
         self.stage = Stage::Ending(wait);
         // In a pipe, the last line has waited already.
-        if !self.is_pipe() && self.turn.describe_open(live_view(&self.app)).is_some() {
+        if !self.is_pipe() && self.open_proposals().is_some() {
             self.turn.restart();
         }
         self.check_turn();
@@ -295,10 +299,10 @@ impl PlainMonitor {
     /// Says what the monitor leaves behind.
     fn tell_end(&mut self) {
         self.stage = Stage::Ended;
-        let view = live_view(&self.app);
-        if let Some(open) = self.turn.describe_open(view) {
+        if let Some(open) = self.open_proposals() {
             let sentence = format!("no answer to {open}");
-            if self.is_pipe() && !view.conditions.paused {
+            let is_paused = |cx: &Context| cx.timeline.live_view(&cx.view).conditions.paused;
+            if self.is_pipe() && !self.app.home().is_some_and(is_paused) {
                 self.fail(&sentence);
             } else {
                 self.warn(&sentence);
@@ -356,7 +360,7 @@ impl PlainMonitor {
             }
             // The cluster counts a proposal as open until `settle` has printed its answer.
             (Some(ScriptCommand::Answered), ..) if cx.timeline.replay.is_none() => {
-                if let Some(open) = self.turn.describe_open(&cx.view) {
+                if let Some(open) = self.open_proposals() {
                     return Err(format!("no answer to {open}"));
                 }
             }
@@ -405,7 +409,7 @@ impl PlainMonitor {
         for effect in mem::take(&mut cx.feedback.effects) {
             match effect {
                 UiEffect::Request(request) => {
-                    self.turn.begin(&request.command);
+                    self.turn.begin(&request.command, &mut self.app.home_mut().requests.proposals);
                     self.requests.push(request);
                 }
                 UiEffect::CopyToken => {
@@ -420,11 +424,6 @@ impl PlainMonitor {
             }
         }
     }
-}
-
-/// Returns the view of the live cluster, even while the past or a lesson covers it.
-fn live_view(app: &App) -> &View {
-    app.home().unwrap_or(&app.context).live_view()
 }
 
 /// Describes an event that is no step.

@@ -13,10 +13,26 @@ use epaxos_core::script::session::{ScriptRequest, Session, pause_at_breakpoint};
 use epaxos_server::live::cluster::{ClusterHandle, ShutdownReport};
 
 impl ExternalCluster {
-    /// Serves a monitor on a separate thread. The monitor first receives all events so far. The
+    /// Serves a monitor on a separate thread. Returns when the channel has all events so far. The
     /// replicas end when it closes the channel for requests.
-    pub fn spawn(self) -> io::Result<ClusterHandle> {
-        ClusterHandle::spawn(move |requests, reports| self.serve(requests, reports))
+    pub fn spawn(mut self) -> io::Result<ClusterHandle> {
+        let (started, wait) = std::sync::mpsc::channel();
+        let handle = ClusterHandle::spawn(move |requests, reports| {
+            self.send_reports(reports);
+            started.send(()).ok();
+            self.serve(requests, reports)
+        })?;
+        // If the thread has panicked, the monitor finds its channel closed.
+        wait.recv().ok();
+        Ok(handle)
+    }
+
+    fn send_reports(&mut self, reports: &UnboundedSender<Report>) {
+        // The monitor derives its own trace.
+        self.trace.clear();
+        for report in self.reports.drain(..) {
+            reports.send(report).ok();
+        }
     }
 
     fn serve(
@@ -43,11 +59,7 @@ impl ExternalCluster {
                 }
                 Err(TryRecvError::Disconnected) => break,
             }
-            // The monitor derives its own trace.
-            self.trace.clear();
-            for report in self.reports.drain(..) {
-                reports.send(report).ok();
-            }
+            self.send_reports(reports);
         }
         ShutdownReport { view: self.view, unread: 0 }
     }

@@ -25,6 +25,14 @@ impl App {
         [&self.context].into_iter().chain(hidden).find(|cx| !cx.settings.has_lessons)
     }
 
+    /// Returns the side that gets the reports of the cluster.
+    pub(crate) fn home_mut(&mut self) -> &mut Context {
+        match &mut self.hidden {
+            Some(side) if side.is_home() => &mut side.context,
+            _ => &mut self.context,
+        }
+    }
+
     /// Whether the cluster or the recording has branches or bookmarks, which would end with this app.
     pub fn has_work(&self) -> bool {
         self.home().is_some_and(|cx| cx.timeline.has_work())

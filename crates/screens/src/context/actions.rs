@@ -53,7 +53,7 @@ impl Context {
         self.extend_charts(now);
         self.run_branch();
         // An axis that waits needs one more frame, which says so.
-        let seconds = [&self.view.series, &self.live_view().series]
+        let seconds = [&self.view.series, &self.timeline.live_view(&self.view).series]
             .map(|series| series.present().as_secs().min(series.last_second() + 1));
         self.has_axis_moved = std::mem::replace(&mut self.charted_seconds, seconds) != seconds;
         let stores = self.digests.tick(&self.view, now);

@@ -1,14 +1,14 @@
 //! The commands on their way to the live cluster.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use crate::context::addressees::Addressees;
+use crate::context::answers::Source;
 use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
-use epaxos_core::control::cluster::ProposalResult;
-use epaxos_protocol::command::{Command, RequestId};
-use epaxos_protocol::id::InstanceId;
+use crate::context::proposals::{Answered, Proposals};
+use epaxos_core::script::grammar::ScriptCommand;
 
 /// The commands on their way to the live cluster.
 #[derive(Debug, Default)]
@@ -16,26 +16,17 @@ pub struct PendingCommands {
     /// The number of the next request.
     pub(super) next: u64,
     /// The commands without a result yet, by request number.
-    pub(super) pending: BTreeMap<u64, String>,
+    pub(super) pending: BTreeMap<u64, Pending>,
     /// The oldest pending command at the last tick. If it is still pending at the next tick, the
     /// cluster is busy with it, and all later commands wait.
     oldest: Option<u64>,
     /// Whether the cluster is busy in this sense.
     busy: bool,
-    /// The latest proposals with their instances, to show them with their answers.
-    pub(super) recent_proposals: VecDeque<(InstanceId, Command)>,
-    /// The answers that have arrived before the step of their proposal.
-    pub(super) early_answers: Vec<ProposalResult>,
+    pub(crate) proposals: Proposals,
     /// The latest commands whose outcome is still unknown.
     pub(super) doubts: VecDeque<Doubt>,
-    /// The requests below this number come from the demo.
+    /// The requests below this number come from the demo. Their answers would replace those of the user.
     pub(super) demo_end: u64,
-    /// The proposals of the demo without an answer. Their answers would replace those of the user.
-    pub(super) of_demo: BTreeSet<RequestId>,
-    /// The replicas that each pending command of the user needs, by request number.
-    pub(super) addressees: BTreeMap<u64, Addressees>,
-    /// The pending requests that are steps of the player.
-    pub(super) steps: BTreeSet<u64>,
     /// The request with which the player has last fired a timer.
     pub(super) last_wake: u64,
     /// The last failure, while its message is on the screen.
@@ -44,15 +35,48 @@ pub struct PendingCommands {
     pub preview: Preview,
 }
 
+/// A command without a result.
+#[derive(Debug, Default)]
+pub(super) struct Pending {
+    pub line: String,
+    pub addressees: Addressees,
+    /// Whether it is a step of the player.
+    pub is_step: bool,
+}
+
 impl PendingCommands {
+    /// Records a command, and returns the number of its request.
+    pub(super) fn add(&mut self, command: &ScriptCommand, addressees: Addressees) -> u64 {
+        let number = self.next;
+        self.next += 1;
+        self.pending
+            .insert(number, Pending { line: command.to_string(), addressees, is_step: false });
+        // The oldest command has been processed by now, or will never be.
+        if self.pending.len() > PENDING_MAX {
+            self.pending.pop_first();
+        }
+        self.proposals.expect(number, command);
+        number
+    }
+
     /// Whether the cluster has processed all commands.
     pub fn is_idle(&self) -> bool {
         self.pending.is_empty()
     }
 
-    /// Returns the latest proposal of a request, with its instance.
-    pub(super) fn proposal(&self, request: &RequestId) -> Option<&(InstanceId, Command)> {
-        self.recent_proposals.iter().rfind(|(_, command)| command.request == *request)
+    /// Returns the number of the request that the session executes now.
+    pub(super) fn executing(&self) -> Option<u64> {
+        self.pending.keys().next().copied()
+    }
+
+    /// Follows a command whose client has got an error, if it has an instance.
+    pub(super) fn doubt(&mut self, answered: &Answered, name: String, simulated_at: Source) {
+        let Some(instance) = answered.instance else { return };
+        let request = answered.answer.request.clone();
+        self.doubts.push_back(Doubt { request, name, instance, simulated_at });
+        if self.doubts.len() > DOUBTS_MAX {
+            self.doubts.pop_front();
+        }
     }
 
     fn is_busy(&self) -> bool {
@@ -63,7 +87,7 @@ impl PendingCommands {
     pub fn busy_with(&self) -> Option<(&str, usize)> {
         let (_, command) =
             self.pending.first_key_value().filter(|_| self.busy && self.is_busy())?;
-        Some((command, self.pending.len() - 1))
+        Some((&command.line, self.pending.len() - 1))
     }
 
     /// Processes a tick. Returns whether the cluster has become busy or idle.
@@ -71,7 +95,13 @@ impl PendingCommands {
         self.outage.iter_mut().for_each(Outage::tick);
         let was_busy = self.busy;
         self.busy = self.is_busy();
-        self.oldest = self.pending.keys().next().copied();
+        self.oldest = self.executing();
         was_busy != self.busy
     }
 }
+
+/// The largest number of pending commands.
+const PENDING_MAX: usize = 10_000;
+
+/// How many commands with an unknown outcome are followed.
+const DOUBTS_MAX: usize = 16;

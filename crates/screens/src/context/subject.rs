@@ -6,7 +6,6 @@ use std::time::Duration;
 use epaxos_core::explain::{Story, joined_ballots};
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::View;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::{Path, Phase};
@@ -18,8 +17,8 @@ pub(crate) struct Subject {
     pub story: Option<Story>,
     /// What the instance waits for, once its next turning point is overdue or its leader is down.
     pub obstacle: Option<String>,
-    /// What the user has submitted last, until a replica proposes it.
-    pub awaited: Option<Awaited>,
+    /// Whether the user has submitted a proposal that has no instance yet. It will be the next subject.
+    pub awaits_proposal: bool,
     /// Whether the monitor has picked the subject.
     pub is_picked: bool,
     /// Whether the story stays while the cluster stands still: from a pause to the next step.
@@ -33,19 +32,14 @@ pub(crate) struct Subject {
     unread: EntryId,
 }
 
-/// A proposal of the user.
-#[derive(Debug)]
-pub(crate) enum Awaited {
-    Operation(Operation),
-    /// The cluster chooses its writes.
-    Burst,
-}
-
 impl Subject {
     /// Forgets the story.
     pub fn rest(&mut self, view: &View) {
-        let awaited = self.awaited.take();
-        *self = Self { awaited, unread: view.log.len(), ..Self::default() };
+        *self = Self {
+            awaits_proposal: self.awaits_proposal,
+            unread: view.log.len(),
+            ..Self::default()
+        };
     }
 
     /// Brings the story of an instance up to date. Returns whether it has changed.

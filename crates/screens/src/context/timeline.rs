@@ -109,6 +109,11 @@ impl Timeline {
         self.run_tree.get(self.position().0).expect("the displayed branch is not deleted")
     }
 
+    /// Returns the view of the live cluster, even while a replay covers it. `shown` is the displayed one.
+    pub(crate) fn live_view<'a>(&'a self, shown: &'a View) -> &'a View {
+        self.replay.as_ref().and_then(|replay| replay.live()).map_or(shown, |(view, _)| view)
+    }
+
     /// Whether the user has made branches or bookmarks.
     pub(crate) fn has_work(&self) -> bool {
         self.run_tree.iter().count() > 1 || !self.bookmarks.is_empty()

@@ -50,5 +50,5 @@ fn an_answer_whose_step_was_skipped_is_not_lost() {
     reports.retain(|report| !matches!(report, Report::Event(_)));
     reports.reverse();
     user.send(ScreenEvent::Reports(reports));
-    assert!(user.text().contains("script#1 = "), "{}", user.text());
+    assert!(user.text().contains("get y = not found"), "{}", user.text());
 }

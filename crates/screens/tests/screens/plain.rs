@@ -214,3 +214,46 @@ fn the_columns_of_metrics_have_room_for_the_largest_counter() {
     });
     assert!(user.enter("metrics").contains(" 100000  100000 "));
 }
+
+/// Every monitor has a client of this name, and may propose what this one does.
+#[test]
+fn a_pipe_does_not_wait_for_the_proposal_of_another_monitor() {
+    for other in ["get x as=script-7#1", "put y 1 as=script-7#1"] {
+        let mut user = pipe();
+        user.enter("partition R4");
+        user.monitor.enter(Some("get x"));
+        user.cluster.run(&[&format!("{other} @R4")]);
+        let requests = user.monitor.take().1;
+        for report in user.cluster.serve(&requests[0]) {
+            user.monitor.report(report);
+        }
+        user.wait();
+        assert!(user.monitor.take().0.contains(&"get x = not found".to_owned()));
+        user.enter("answered; quit");
+        assert_eq!(user.monitor.take_complaints(), [""; 0], "{other}");
+    }
+}
+
+#[test]
+fn a_retry_and_a_refused_proposal_leave_nothing_open() {
+    let mut user = pipe();
+    let said =
+        user.enter("pause; put x 1 as=ann#1; put x 1 as=ann#1 @R1; run; crash R2; get x @R2; quit");
+    assert!(said.contains("put x 1 = ok") && !said.contains("ann#1 ="), "{said}");
+    assert_eq!(user.monitor.take_complaints().len(), 1);
+    assert!(user.waited < Duration::from_secs(1));
+}
+
+#[test]
+#[ignore = "long"]
+fn long_a_branch_names_an_answer_long_after_its_proposal() {
+    let before = "partition R0; put x 1; load 100/s; sleep 4s; load off; pause; back";
+    for (repair, expected) in
+        [("heal; run; sleep 2s", "put x 1 = ok"), ("crash R0", "outcome unknown")]
+    {
+        let mut user = Lines::new(PlainMonitor::new);
+        assert!(user.enter(before).contains("Step 2100:"));
+        let said = user.enter(repair);
+        assert!(said.contains(expected) && !said.contains("script#"), "{said}");
+    }
+}

@@ -2,6 +2,7 @@
 
 use crate::context::jobs::BackgroundJob;
 use crate::context::jobs::BranchAdvance;
+use crate::context::proposals::Answered;
 use crate::context::{Context, Severity};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::stepwise::Stepwise;
@@ -210,7 +211,7 @@ impl Context {
             if let ClusterEvent::Step(step) = &event {
                 self.checks.step(step);
             }
-            self.record_proposals(&event);
+            self.follow_event(&event);
             let last_hit = self.view.breakpoint_hit.clone();
             self.view.apply(event);
             self.timeline.run_tree.record_view(branch, &self.view);
@@ -222,8 +223,8 @@ impl Context {
             replay.at = replay.cluster.view().log.len();
         }
         self.report_violation();
-        for answer in &answers {
-            self.on_answer(answer, true);
+        for answer in answers {
+            self.show_answer(&Answered::unknown(answer).completed_by(&self.view), true);
         }
     }
 }

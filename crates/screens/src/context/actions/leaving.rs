@@ -65,7 +65,8 @@ impl Context {
 
     /// Ends the work on a run that another one replaces. Describes what the user may still wait for.
     pub(crate) fn abandon(&mut self) -> Vec<String> {
-        let load = self.live_view().load.map(|_| "the load has stopped".to_owned());
+        let load =
+            self.timeline.live_view(&self.view).load.map(|_| "the load has stopped".to_owned());
         let waiting = Some(self.requests.pending.len()).filter(|count| *count > 0);
         let waiting = waiting.map(|it| format!("{} ended early", counted(it, "waiting command")));
         let search = self.jobs.search.is_some().then(|| "the search has stopped".to_owned());
@@ -95,7 +96,7 @@ impl Context {
 
     /// Ends the pause and the faults of the live cluster, restarts its crashed replicas, and quits.
     pub(crate) fn restore_and_leave(&mut self) {
-        let live = self.live_view();
+        let live = self.timeline.live_view(&self.view);
         let lines = ["unbreak", "release", "heal", "delay 0", "run"].into_iter();
         let commands = lines.filter_map(|line| ScriptCommand::parse(line).ok().flatten());
         let restarts = crashed(live).iter().map(|replica| ScriptCommand::Restart { replica });
@@ -105,14 +106,9 @@ impl Context {
         self.feedback.effects.push(UiEffect::Quit);
     }
 
-    pub(crate) fn live_view(&self) -> &View {
-        let replay = self.timeline.replay.as_ref();
-        replay.and_then(|replay| replay.live()).map_or(&self.view, |(view, _)| view)
-    }
-
     /// Describes what would hold up the cluster after the end of the monitor.
     pub(crate) fn legacy(&self) -> Option<String> {
-        let live = Some(self.live_view());
+        let live = Some(self.timeline.live_view(&self.view));
         let live = live.filter(|_| self.settings.cluster == ShownCluster::Attached)?;
         let down = crashed(live).iter().map(|id| format!("{id} stays down"));
         let parts: Vec<_> = disturbance(live).into_iter().chain(down).collect();

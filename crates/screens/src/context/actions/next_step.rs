@@ -61,10 +61,11 @@ impl Context {
         {
             return self.fire_timer(replica);
         }
-        if is_live {
-            self.requests.steps.insert(self.requests.next);
-        }
+        let number = self.requests.next;
         self.submit(ScriptCommand::Step { count: StepCount::Some(count) });
+        if let Some(pending) = self.requests.pending.get_mut(&number) {
+            pending.is_step = true;
+        }
     }
 
     /// Makes up for a step that has found no message, because the cluster was ahead of the screen. Returns

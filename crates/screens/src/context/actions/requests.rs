@@ -2,13 +2,13 @@
 
 use crate::context::addressees::Addressees;
 use crate::context::answers::{ONE_LINE, ResultKind};
-use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
+use crate::context::proposals::{Answered, Submission};
+use crate::context::requests::Pending;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
+use crate::effect::UiEffect;
 use crate::shell::help;
 use crate::shell::row::{Row, When};
-use epaxos_core::control::cluster::ProposalResult;
-use epaxos_core::control::load::is_of_load;
 use epaxos_core::control::request::Report;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -18,9 +18,9 @@ use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::load::LoadWord;
+use epaxos_core::script::session::ScriptRequest;
 use epaxos_protocol::command::{Outcome, text};
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::time::Time;
 
 impl Context {
@@ -40,7 +40,7 @@ impl Context {
             return self.show_result(command.to_string(), output);
         }
         self.mark_step_start(&command);
-        self.await_proposal(&command);
+        self.subject.awaits_proposal |= Submission::of(&command).is_some();
         let live = self.timeline.replay.as_ref().and_then(|replay| replay.live());
         let ends_live_load =
             matches!(command, ScriptCommand::Load { rate: Some(LoadWord::Off), .. })
@@ -55,9 +55,18 @@ impl Context {
             self.timers.set_forward(replica, Time::default() + time);
         }
         self.supersede_until(&command);
-        let addressees = Addressees::of(&command, self.selection.target, &self.view);
-        self.requests.addressees.insert(self.requests.next, addressees);
         self.request(command);
+    }
+
+    /// Sends a request to the live cluster, also while a replay is shown.
+    pub(crate) fn request(&mut self, command: ScriptCommand) {
+        let default_replica = self.selection.target;
+        let id = self.requests.add(&command, Addressees::of(&command, default_replica, &self.view));
+        self.feedback.effects.push(UiEffect::Request(ScriptRequest {
+            id,
+            default_replica,
+            command,
+        }));
     }
 
     /// Processes reports of the live cluster.
@@ -91,10 +100,14 @@ impl Context {
     }
 
     fn on_report(&mut self, report: Report) {
+        let executing = self.requests.executing();
+        if let Report::Event(ClusterEvent::Step(step)) = &report {
+            self.requests.proposals.on_step(step, executing);
+        }
         match report {
             Report::Event(event) if self.timeline.replay.is_some() => self.record_event(event),
             Report::Event(event) => {
-                self.record_proposals(&event);
+                self.follow_event(&event);
                 let last_hit = self.view.breakpoint_hit.clone();
                 let is_step = matches!(event, ClusterEvent::Step(_));
                 self.record_event(event);
@@ -108,27 +121,27 @@ impl Context {
             }
             Report::CommandOutput { request, result } => {
                 if !self.requests.preview.take(request, &result) {
+                    self.requests.proposals.on_output(request, result.is_err());
                     self.on_command_result(request, result);
                 }
-                for answer in std::mem::take(&mut self.requests.early_answers) {
-                    self.on_answer(&answer, false);
-                }
             }
-            Report::Answer(answer) if self.is_early(&answer) => {
-                self.requests.early_answers.push(answer);
+            Report::Answer(answer) => self.requests.proposals.on_answer(answer, executing),
+        }
+        // Lines of text have the answers after the steps of their turn.
+        if self.front_end().has_screen() {
+            for answered in self.take_answers() {
+                self.show_answer(&answered, false);
             }
-            Report::Answer(answer) => self.on_answer(&answer, false),
         }
     }
 
-    /// Whether an answer has overtaken the step that names its command. A replica in another process sends
-    /// them on different connections. The step still comes before the result of the pending command.
-    fn is_early(&self, answer: &ProposalResult) -> bool {
-        self.is_elsewhere()
-            && !self.requests.is_idle()
-            // A refused proposal has no step.
-            && answer.result.is_ok()
-            && self.requests.proposal(&answer.request).is_none()
+    /// Returns the new answers to the user's proposals in the live cluster.
+    pub(crate) fn take_answers(&mut self) -> Vec<Answered> {
+        let mut answers = self.requests.proposals.take_answers(self.timeline.live_view(&self.view));
+        answers.retain(|answered| {
+            answered.number.is_none_or(|number| number >= self.requests.demo_end)
+        });
+        answers
     }
 
     /// Reports a new violation. At the first one, opens the Checks screen.
@@ -159,36 +172,22 @@ impl Context {
         self.navigate(Navigation::Event(hit.entry));
     }
 
-    /// Records proposals, and selects the new instance if the selection follows. Reports a panic of
-    /// a replica.
-    pub(super) fn record_proposals(&mut self, event: &ClusterEvent) {
+    /// Selects the new instance of a displayed step if the selection follows. Reports a panic of a replica.
+    pub(super) fn follow_event(&mut self, event: &ClusterEvent) {
         let ClusterEvent::Step(step) = event else { return };
         if let StepInput::Panic(sentence) = &step.input {
             self.notify(format!("{} has failed: {sentence}", step.replica), Severity::Bad);
         }
+        let events = || step.effects.iter().filter_map(Effect::event);
         // The start of an epoch proposes the commands that have waited for it.
-        let mut events = step.effects.iter().filter_map(Effect::event);
         if !matches!(step.input, StepInput::Propose(_))
-            && !events.any(|it| matches!(it, Event::Change(_)))
+            && !events().any(|event| matches!(event, Event::Change(_)))
         {
             return;
         }
-        for effect in &step.effects {
-            let Some(Event::Proposed { instance, commands, .. }) = effect.event() else {
-                continue;
-            };
-            self.follow_proposal(*instance, commands);
-            let answered = commands.iter().filter(|command| !is_of_load(&command.request));
-            // The events of a request come before its result, so this one is of the oldest request.
-            let oldest = self.requests.pending.keys().next();
-            if oldest.is_some_and(|request| *request < self.requests.demo_end) {
-                self.requests.of_demo.extend(answered.map(|command| command.request.clone()));
-                continue;
-            }
-            let answered = answered.take(RECENT_PROPOSALS_MAX).map(|it| (*instance, it.clone()));
-            self.requests.recent_proposals.extend(answered);
-            while self.requests.recent_proposals.len() > RECENT_PROPOSALS_MAX {
-                self.requests.recent_proposals.pop_front();
+        for event in events() {
+            if let Event::Proposed { instance, commands, .. } = event {
+                self.follow_proposal(*instance, commands);
             }
         }
     }
@@ -213,12 +212,12 @@ impl Context {
     }
 
     fn on_command_result(&mut self, request: u64, output: ScriptResult) {
-        let command = self.requests.pending.remove(&request);
-        let addressees = self.requests.addressees.remove(&request).unwrap_or_default();
+        let Pending { line, addressees, is_step } =
+            self.requests.pending.remove(&request).unwrap_or_default();
         if self.continue_until(request, &output) {
             return;
         }
-        if self.requests.steps.remove(&request) && output.is_err() && self.retry_step(request) {
+        if is_step && output.is_err() && self.retry_step(request) {
             return;
         }
         // A read-only monitor can propose at no replica.
@@ -227,91 +226,48 @@ impl Context {
         {
             self.requests.outage = Some(Outage::of_command(error, addressees));
         }
-        self.show_result(command.unwrap_or_default(), output);
-    }
-
-    /// Returns the proposal of an answer from the displayed log.
-    fn find_request(&self, answer: &ProposalResult) -> Option<String> {
-        let mut entries = self.view.log.iter().rev().take(SEARCHED_ENTRIES);
-        entries.find_map(|entry| match &entry.step.input {
-            StepInput::Propose(commands) => {
-                let mut commands = commands.iter();
-                commands.find(|it| it.request == answer.request).map(ToString::to_string)
-            }
-            _ => None,
-        })
+        self.show_result(line, output);
     }
 
     /// Shows an answer of the live cluster, or of a branch if it `is_simulated`.
-    pub(super) fn on_answer(&mut self, answer: &ProposalResult, is_simulated: bool) {
-        if !is_simulated && self.requests.of_demo.remove(&answer.request) {
-            return;
-        }
-        let proposal = self.requests.proposal(&answer.request);
-        let instance = proposal.map(|(instance, _)| *instance);
-        let proposal = proposal.map(|(_, command)| command.to_string());
-        // In a branch, a request can have the identifier of another one in the live cluster.
-        let in_replay = self.timeline.replay.as_ref().and_then(|_| self.find_request(answer));
-        let name = in_replay.or(proposal).unwrap_or_else(|| answer.request.to_string());
+    pub(crate) fn show_answer(&mut self, answered: &Answered, is_simulated: bool) {
+        let name = answered.name();
         // A long value must not push the result off the screen.
         let name =
             if self.front_end().has_screen() { crate::text::cut(&name, ONE_LINE) } else { name };
         // A lesson has no live cluster that the user could mistake for the source.
         let source = if is_simulated && !self.settings.has_lessons { " (simulated)" } else { "" };
-        match &answer.result {
+        let cluster = is_simulated.then_some(self.timeline.switches);
+        let outcome = match &answered.answer.result {
             Ok(outcome @ Outcome::Unknown) => {
                 let reason = "an earlier attempt may have taken effect";
                 let error = format!("{name} = {outcome}: {reason}{source}");
-                self.show_result(name, Err(error));
+                return self.show_result(name, Err(error));
             }
-            Ok(outcome @ Outcome::Listed(page)) if page.entries.len() > ENTRIES_SHOWN => {
-                let entries = page
-                    .entries
-                    .iter()
-                    .map(|(key, value)| format!("{} = {}", text(key.as_bytes()), text(value)));
-                let next = page.continues_after().map(|key| text(key.as_bytes()));
-                let next = next.map(|key| format!("the list continues after {key}"));
-                let line = format!("{name} = {}{source}", brief(outcome));
-                self.show_answer(line, ResultKind::Answer, is_simulated);
-                self.show_result(name, Ok(entries.chain(next).collect()));
-            }
-            Ok(outcome) => {
-                let kind = if *outcome == Outcome::Written {
-                    ResultKind::Written
-                } else {
-                    ResultKind::Answer
-                };
-                self.show_answer(format!("{name} = {outcome}{source}"), kind, is_simulated);
-            }
+            Ok(outcome) => outcome,
             Err(error) => {
                 // A process may end before the monitor hears of its last proposal.
-                let error = if instance.is_some() || self.is_elsewhere() {
+                let error = if answered.instance.is_some() || self.is_elsewhere() {
                     format!("{name}: outcome unknown, it may still be executed: {error}{source}")
                 } else {
                     format!("{name} failed: {error}{source}")
                 };
                 self.requests.outage = Some(Outage::of_answer(&error, &self.view));
-                self.show_result(name.clone(), Err(error));
-                if let Some(instance) = instance {
-                    self.doubt(answer, name, instance, is_simulated);
-                }
+                self.requests.doubt(answered, name.clone(), cluster);
+                return self.show_result(name, Err(error));
             }
-        }
-    }
-
-    fn show_answer(&mut self, line: String, kind: ResultKind, is_simulated: bool) {
-        self.answers.remember(is_simulated.then_some(self.timeline.switches), line.clone());
+        };
+        let listing = listing(outcome);
+        let line = match listing {
+            Some(_) => format!("{name} = {}{source}", brief(outcome)),
+            None => format!("{name} = {outcome}{source}"),
+        };
+        let kind =
+            if *outcome == Outcome::Written { ResultKind::Written } else { ResultKind::Answer };
+        self.answers.remember(cluster, line.clone());
         self.show_line(line, kind);
-    }
-
-    /// Remembers a command whose outcome is unknown.
-    fn doubt(&mut self, answer: &ProposalResult, name: String, id: InstanceId, is_simulated: bool) {
-        let doubts = &mut self.requests.doubts;
-        let request = answer.request.clone();
-        let simulated_at = is_simulated.then_some(self.timeline.switches);
-        doubts.push_back(Doubt { request, name, instance: id, simulated_at });
-        if doubts.len() > DOUBTS_MAX {
-            doubts.pop_front();
+        if let Some(lines) = listing {
+            self.show_result(name, Ok(lines));
         }
     }
 
@@ -332,11 +288,15 @@ impl Context {
     }
 }
 
-/// How many commands with an unknown outcome are followed.
-const DOUBTS_MAX: usize = 16;
-
-/// How many of the latest log entries are searched for the proposal of an answer.
-const SEARCHED_ENTRIES: usize = 2_000;
-
-/// How many proposals are stored until their answers arrive.
-const RECENT_PROPOSALS_MAX: usize = 512;
+/// Returns a line for each entry of a list that is too long for one line.
+fn listing(outcome: &Outcome) -> Option<Vec<String>> {
+    let Outcome::Listed(page) = outcome else { return None };
+    let entries = page
+        .entries
+        .iter()
+        .map(|(key, value)| format!("{} = {}", text(key.as_bytes()), text(value)));
+    let next = page
+        .continues_after()
+        .map(|key| format!("the list continues after {}", text(key.as_bytes())));
+    (page.entries.len() > ENTRIES_SHOWN).then(|| entries.chain(next).collect())
+}

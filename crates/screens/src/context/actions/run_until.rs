@@ -5,12 +5,10 @@ use crate::context::checks::Checks;
 use crate::context::jobs::BranchAdvance;
 use crate::context::run_until::RunUntil;
 use crate::context::{Context, Severity};
-use crate::effect::UiEffect;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::script::words::{BreakpointTerm, StepCount};
 use epaxos_core::timeline::goal::Goal;
 
@@ -69,22 +67,6 @@ impl Context {
             idle_at: None,
         });
         Ok(())
-    }
-
-    /// Sends a request to the live cluster, also while a replay is shown.
-    pub(crate) fn request(&mut self, command: ScriptCommand) {
-        let id = self.requests.next;
-        self.requests.next += 1;
-        self.requests.pending.insert(id, command.to_string());
-        // The oldest command has been processed by now, or will never be.
-        if self.requests.pending.len() > PENDING_MAX
-            && let Some((oldest, _)) = self.requests.pending.pop_first()
-        {
-            self.requests.addressees.remove(&oldest);
-        }
-        let default_replica = self.selection.target;
-        let request = ScriptRequest { id, default_replica, command };
-        self.feedback.effects.push(UiEffect::Request(request));
     }
 
     /// Ends the run, and removes its breakpoint.
@@ -193,6 +175,3 @@ impl Context {
         self.notify(format!("{goal} was not reached, and the cluster is idle"), Severity::Bad);
     }
 }
-
-/// The largest number of pending commands.
-const PENDING_MAX: usize = 10_000;

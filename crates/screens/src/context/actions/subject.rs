@@ -3,10 +3,8 @@
 
 use crate::context::Context;
 use crate::context::demo::Demo;
-use crate::context::subject::Awaited;
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::explain::Story;
-use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
 use epaxos_protocol::command::{Command, Payload};
 use epaxos_protocol::id::InstanceId;
 
@@ -43,32 +41,15 @@ impl Context {
         self.view.payload(if id == selected { self.story()?.rival? } else { selected })
     }
 
-    /// Remembers a proposal of the user, which will be the next subject.
-    pub(super) fn await_proposal(&mut self, command: &ScriptCommand) {
-        let proposal = match command {
-            ScriptCommand::Batch { parts } => parts.iter().find_map(|part| match part {
-                BatchWord::Operation(first) => Some(first.clone()),
-                BatchWord::At(_) => None,
-            }),
-            command => command.proposal().map(|(proposal, _)| proposal),
-        };
-        if let Some(proposal) = proposal {
-            self.subject.awaited = Some(Awaited::Operation(proposal.operation));
-        } else if matches!(command, ScriptCommand::Burst { .. }) {
-            self.subject.awaited = Some(Awaited::Burst);
-        }
-    }
-
     /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
     pub(super) fn follow_proposal(&mut self, id: InstanceId, commands: &[Command]) {
-        let is_awaited = |awaited: &mut Awaited| {
-            let mut own = commands.iter().filter(|command| !is_of_load(&command.request));
-            match awaited {
-                Awaited::Operation(operation) => own.any(|command| command.operation == *operation),
-                Awaited::Burst => own.next().is_some(),
-            }
+        // A branch has no other clients than the user and the load.
+        let is_own = |command: &Command| match self.timeline.replay {
+            Some(_) => !is_of_load(&command.request),
+            None => self.requests.proposals.is_latest(command),
         };
-        let is_typed = self.subject.awaited.take_if(is_awaited).is_some();
+        let is_typed =
+            commands.iter().any(is_own) && std::mem::take(&mut self.subject.awaits_proposal);
         let is_next = if self.may_change_subject() {
             is_typed || self.clock.is_none() || self.is_stepping()
         } else {

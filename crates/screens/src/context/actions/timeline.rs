@@ -158,7 +158,7 @@ impl Context {
             if let ClusterEvent::Step(step) = &event {
                 self.checks.step(step);
             }
-            self.record_proposals(&event);
+            self.follow_event(&event);
             self.view.apply(event);
         }
         self.view.series = series;

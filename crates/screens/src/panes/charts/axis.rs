@@ -34,7 +34,7 @@ impl<'a> TimeAxis<'a> {
     /// The recent past keeps the axis of the live cluster, so that a click also leads forward.
     pub fn new(chart: Rect, cx: &'a Context) -> Self {
         let own = Self::spanning(&cx.view.series, chart);
-        let live = Self::spanning(&cx.live_view().series, chart);
+        let live = Self::spanning(&cx.timeline.live_view(&cx.view).series, chart);
         let is_past = cx.timeline.position().0 == BranchId::MAIN;
         if is_past && live.span.contains(&own.present) {
             Self { present: own.present, ..live }

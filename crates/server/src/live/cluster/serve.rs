@@ -59,9 +59,17 @@ pub struct ShutdownReport {
     pub unread: usize,
 }
 
-/// Runs [`serve`] on a separate thread.
-pub fn spawn(cluster: LiveCluster) -> io::Result<ClusterHandle> {
-    ClusterHandle::spawn(move |requests, reports| serve(cluster, requests, reports))
+/// Runs [`serve`] on a separate thread. Returns when the channel has the reports of the start.
+pub fn spawn(mut cluster: LiveCluster) -> io::Result<ClusterHandle> {
+    let (started, wait) = std::sync::mpsc::channel();
+    let handle = ClusterHandle::spawn(move |requests, reports| {
+        subscribe(&mut cluster, reports);
+        started.send(()).ok();
+        serve_subscriber(cluster, requests, reports)
+    })?;
+    // If the thread has panicked, the monitor finds its channel closed.
+    wait.recv().ok();
+    Ok(handle)
 }
 
 /// The next input of the loop in [`serve`].
@@ -81,14 +89,27 @@ enum Next {
 /// same configuration then sees the same state as this cluster.
 pub fn serve(
     mut cluster: LiveCluster,
-    mut requests: mpsc::UnboundedReceiver<ScriptRequest>,
+    requests: mpsc::UnboundedReceiver<ScriptRequest>,
     reports: &mpsc::UnboundedSender<Report>,
 ) -> ShutdownReport {
+    subscribe(&mut cluster, reports);
+    serve_subscriber(cluster, requests, reports)
+}
+
+/// Forwards the reports so far, and all later ones.
+fn subscribe(cluster: &mut LiveCluster, reports: &mpsc::UnboundedSender<Report>) {
     cluster.subscribers.reports = Some(reports.clone());
     if cluster.view.conditions != NetworkConditions::default() {
         reports.send(Report::Event(ClusterEvent::Conditions(cluster.view.conditions.clone()))).ok();
     }
     cluster.drain_inbox();
+}
+
+fn serve_subscriber(
+    mut cluster: LiveCluster,
+    mut requests: mpsc::UnboundedReceiver<ScriptRequest>,
+    reports: &mpsc::UnboundedSender<Report>,
+) -> ShutdownReport {
     let mut session = Session::default();
     let mut last_hit = None;
     let mut idle_since: Option<Instant> = None;
