@@ -2,9 +2,11 @@
 //! uses no colour and no diagram.
 
 use std::io::{self, BufRead, IsTerminal};
+use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::time::Duration;
 
 use anyhow::{Context, bail};
+use futures::FutureExt;
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -54,7 +56,9 @@ pub(super) async fn show(
     if is_recording && io::stdin().is_terminal() {
         print("Type a command such as back, logs, help or quit.\n")?;
     }
-    let ended = options.ended.run_until_cancelled(dialogue.run(is_live)).await;
+    // A panic continues after the run and the history are saved.
+    let work = AssertUnwindSafe(options.ended.run_until_cancelled(dialogue.run(is_live)));
+    let ended = work.catch_unwind().await;
     dialogue.link.close();
     let (mut app, errors) = dialogue.monitor.finish();
     // Standard output ends with the answer to the last line.
@@ -63,7 +67,7 @@ pub(super) async fn show(
         Ok(_) => {}
         Err(error) => notify(&format!("epaxos-tui: warning: {error:#}")),
     }
-    ended.transpose()?;
+    ended.unwrap_or_else(|panic| resume_unwind(panic)).transpose()?;
     Ok((app, if reader == Reader::Pipe { errors } else { 0 }))
 }
 

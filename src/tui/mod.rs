@@ -36,6 +36,7 @@ mod workers;
 
 use std::io::{self, Write};
 use std::ops::ControlFlow;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -149,14 +150,15 @@ pub(crate) fn show(
         start,
         rerun,
     };
-    let ended = runtime.block_on(monitor.run());
+    // A panic continues after the run and the history are saved.
+    let ended = catch_unwind(AssertUnwindSafe(|| runtime.block_on(monitor.run())));
     let chosen = Some(monitor.app.context.theme()).filter(|theme| *theme != monitor.first_theme);
     // The terminal may have closed.
     match monitor.visit.end(&mut monitor.app, chosen) {
         Ok(saved) => saved.and_then(|sentence| writeln!(io::stdout(), "{sentence}").ok()),
         Err(error) => writeln!(io::stderr(), "epaxos-tui: {error:#}").ok(),
     };
-    ended.map(|()| monitor.app)
+    ended.unwrap_or_else(|panic| resume_unwind(panic)).map(|()| monitor.app)
 }
 
 struct Monitor<'a> {

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -81,7 +82,9 @@ impl StateFolder {
     /// Saves the run of a monitor, and what the user has changed since `start`. Keeps the changes of
     /// other monitors in the meantime, and a file that it cannot read.
     pub fn save(&self, app: &App, start: &UserState, theme: Option<Theme>) -> anyhow::Result<()> {
-        let run = self.save_run_of(app);
+        // After a panic the run may be damaged, and the history must not suffer from that.
+        let run = catch_unwind(AssertUnwindSafe(|| self.save_run_of(app)))
+            .unwrap_or_else(|_| Err(anyhow::anyhow!("cannot save the run")));
         let _lock = self.lock();
         let mut state = self.load()?;
         state.history.retain(|line| !start.history.contains(line));

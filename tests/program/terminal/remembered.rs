@@ -1,7 +1,15 @@
 //! Saved runs and progress, recorded screens, and the simplest terminal.
 
-use std::fs;
+use std::{env, fs};
 
+use epaxos_core::ClusterConfig;
+use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::time::Time;
+use epaxos_screens::{App, WinStore, Wins};
+use epaxos_tui::tui::state_folder::StateFolder;
+use epaxos_tui::tui::{MonitorOptions, run_offline};
 use serde_json::Value;
 
 use super::Terminal;
@@ -148,4 +156,60 @@ fn a_tour_needs_no_mouse_no_colour_no_unicode_and_only_80_columns() {
         terminal.wait(text);
     }
     assert!(terminal.written.lock().unwrap().is_ascii());
+}
+
+#[test]
+fn a_panic_of_the_screen_keeps_the_run_and_the_history() {
+    let mut terminal = Terminal::open(120, 40);
+    let folder = terminal.home.path().join("epaxos-tui");
+    terminal.keys(&format!(
+        "PANIC_STATE={} '{}' --exact terminal::remembered::panicking_monitor --ignored --nocapture\r",
+        folder.display(),
+        env::current_exe().unwrap().display()
+    ));
+    terminal.wait("RECORDED");
+    terminal.keys(":bookmark mine\rhand in\r");
+    terminal.wait("test result: FAILED");
+    terminal.start_at_home("resume");
+    terminal.wait("R0 DOWN");
+    terminal.keys(":\x1b[A");
+    terminal.wait("hand in");
+    terminal.keys("\x15start\rgoto mine\r");
+    terminal.wait("after #0");
+    assert!(!terminal.contents().contains("unknown bookmark"));
+}
+
+#[test]
+#[ignore = "the process of the test above"]
+fn panicking_monitor() {
+    struct Broken;
+
+    impl WinStore for Broken {
+        fn load(&self) -> Result<Wins, String> {
+            panic!("a fault of the program")
+        }
+
+        fn write_file(&self, _text: &str) -> Result<String, String> {
+            unreachable!()
+        }
+    }
+
+    let Some(path) = env::var_os("PANIC_STATE") else { return };
+    let state = Some(StateFolder { path: path.into(), saved_runs: 1 });
+    let mut run = RunTree::new(ClusterConfig::new(3));
+    let crash =
+        ReplayStep { replica: ReplicaId(0), now: Time(0), input: ReplayInput::Crash, unseen: None };
+    run.add_step(BranchId::MAIN, crash);
+    let setup = |mut app: App| {
+        app.set_win_store(Box::new(Broken));
+        app.with_recording(run)
+    };
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let _entered = runtime.enter();
+    run_offline(
+        MonitorOptions { state, ..MonitorOptions::default() },
+        ClusterConfig::new(3),
+        setup,
+    )
+    .unwrap();
 }
