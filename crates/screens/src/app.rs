@@ -34,6 +34,7 @@ use crate::screens::Screens;
 use crate::screens::layout::PaneId;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::Line;
+use crate::shell::tab::KnownNames;
 use crate::wins::{WinStore, Wins};
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::Lesson;
@@ -249,6 +250,12 @@ impl App {
             && self.prompt.text().is_empty()
     }
 
+    /// Collects the names that complete a word at the prompt.
+    pub(crate) fn known_names(&self) -> KnownNames {
+        let cx = &self.context;
+        KnownNames { withheld: cx.front_end().withheld(), ..KnownNames::of(&cx.view) }
+    }
+
     /// Whether the focused pane stands out, and its selection makes offers. A click does that without
     /// taking the keys from the prompt.
     pub(crate) fn shows_selection(&self) -> bool {
@@ -262,7 +269,7 @@ impl App {
         holds_letter
             || self.guard.typing.is_waiting()
             || self.screens.is_moving()
-            || self.context.is_branch_moving()
+            || self.context.timeline.is_moving()
             || self.context.is_film_playing()
     }
 
@@ -347,7 +354,8 @@ impl App {
                 self.overlay = Some(Overlay::Palette(Box::new(palette)));
             }
             (UiCommand::Complete | UiCommand::CompleteBack, _) => {
-                self.prompt.complete(&cx.known_names(), command == UiCommand::Complete);
+                let known = self.known_names();
+                self.prompt.complete(&known, command == UiCommand::Complete);
             }
             (UiCommand::HistoryBack, _) => self.prompt.back(),
             (UiCommand::HistoryForward, _) => self.prompt.forward(),

@@ -27,6 +27,7 @@ pub(crate) mod actions;
 mod addressees;
 mod answers;
 pub(crate) mod challenge;
+mod chart_clock;
 mod demo;
 mod doubts;
 pub(crate) mod failed_test;
@@ -39,9 +40,12 @@ mod picture_clock;
 mod progress;
 pub(crate) mod proposals;
 pub(crate) mod reach;
+mod replay;
 mod settings;
-mod subject;
+pub(crate) mod showing;
+pub(crate) mod subject;
 mod timers;
+mod waits;
 mod watching;
 
 use std::time::Duration;
@@ -51,6 +55,7 @@ use ratatui::layout::Rect;
 use crate::command::UiCommand;
 use crate::context::answers::{Answers, ONE_LINE, ResultKind};
 use crate::context::challenge::ActiveChallenge;
+use crate::context::chart_clock::ChartClock;
 use crate::context::checks::Checks;
 use crate::context::demo::Demo;
 use crate::context::digests::StoreDigests;
@@ -65,14 +70,15 @@ use crate::context::playback::Playback;
 use crate::context::questions::QuestionSelection;
 use crate::context::requests::PendingCommands;
 use crate::context::selection::Selection;
+use crate::context::showing::Showing;
 use crate::context::subject::Subject;
 use crate::context::timeline::Timeline;
 use crate::context::timers::Timers;
+use crate::context::waits::Waits;
 use crate::context::watching::Watching;
 use crate::keys::KeyContext;
 use crate::shapes::DrawnShapes;
 use crate::shell::front_end::FrontEnd;
-use crate::shell::tab::KnownNames;
 use crate::text;
 use crate::theme::Theme;
 use epaxos_core::control::request::ScriptResult;
@@ -80,7 +86,7 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_core::timeline::tree::BranchId;
 
 pub use crate::context::actions::comparing;
 pub use crate::context::feedback::{Feedback, Navigation, Severity};
@@ -122,12 +128,7 @@ pub struct Context {
     /// The front end, if it has announced itself. Read it with [`Context::front_end`].
     pub(crate) announced: Option<FrontEnd>,
     picture_clock: PictureClock,
-    /// The time up to which the charts have followed the screen.
-    charted_until: Option<Duration>,
-    /// Whether the last tick has moved their time axis.
-    pub(crate) has_axis_moved: bool,
-    /// The present second of the displayed and of the live cluster at that tick.
-    charted_seconds: [u64; 2],
+    pub(crate) charts: ChartClock,
     /// The next timer of each replica.
     pub(crate) timers: Timers,
     /// The demo, while it runs.
@@ -143,7 +144,7 @@ pub struct Context {
     /// The watch of a prefix.
     pub(crate) watching: Watching,
     /// The story of the selected instance.
-    subject: Subject,
+    pub(crate) subject: Subject,
     /// Where keys go, for the hints.
     pub(crate) key_route: KeyRoute,
     /// The hints of the frame that is being drawn.
@@ -175,9 +176,7 @@ impl Context {
             clock: None,
             announced: None,
             picture_clock: PictureClock::default(),
-            charted_until: None,
-            has_axis_moved: false,
-            charted_seconds: [0; 2],
+            charts: ChartClock::default(),
             timers: Timers::default(),
             demo: None,
             challenge: None,
@@ -208,6 +207,37 @@ impl Context {
         }
     }
 
+    /// Returns what the screen shows. All that differs between the present, the past, branches, lessons and
+    /// challenges follows from this one value.
+    pub(crate) fn showing(&self) -> Showing {
+        let Some(replay) = &self.timeline.replay else {
+            return if self.demo.is_some() { Showing::Demo } else { Showing::Live };
+        };
+        match &self.challenge {
+            Some(active) if active.shows_own_moves() => Showing::Challenge,
+            Some(_) => Showing::Solution,
+            None if self.timeline.is_in_lesson() => Showing::Lesson(self.timeline.quiz),
+            None if replay.branch != BranchId::MAIN => Showing::Branch,
+            None if replay.live.is_some() => Showing::Past,
+            None if self.settings.has_lessons && self.timeline.branch().is_empty() => {
+                Showing::Lessons
+            }
+            None => Showing::Recording,
+        }
+    }
+
+    /// Returns what the displayed cluster waits for.
+    pub(crate) fn waits(&self) -> Waits<'_> {
+        Waits {
+            view: &self.view,
+            timers: &self.timers,
+            is_own: !self.showing().is_live() || !self.is_elsewhere(),
+            // In a lesson or a challenge, a countdown would give the answer away.
+            is_shown: self.has_real_time() && self.can_pass_time(),
+            is_running: !self.stands_still(),
+        }
+    }
+
     /// Returns a number that changes with everything visible.
     pub fn version(&self) -> (u64, u64) {
         (self.feedback.revision, self.view.version)
@@ -228,11 +258,6 @@ impl Context {
         self.view.replicas.len()
     }
 
-    /// Returns the replica with the highest ID. Another position of the run may have fewer replicas.
-    pub(crate) fn last_replica(&self) -> ReplicaId {
-        ReplicaId::from_index(self.replicas() - 1)
-    }
-
     /// Whether the demo runs.
     pub fn is_in_demo(&self) -> bool {
         self.demo.is_some()
@@ -240,7 +265,7 @@ impl Context {
 
     /// Whether the displayed cluster refuses all changes.
     pub(crate) fn is_read_only(&self) -> bool {
-        self.settings.cluster == ShownCluster::ReadOnly && self.timeline.replay.is_none()
+        self.settings.cluster == ShownCluster::ReadOnly && self.showing().is_live()
     }
 
     /// Whether the live cluster runs in other processes.
@@ -316,15 +341,10 @@ impl Context {
         }
     }
 
-    /// Collects the names that complete a word at the prompt.
-    pub(crate) fn known_names(&self) -> KnownNames {
-        KnownNames { withheld: self.front_end().withheld(), ..KnownNames::of(&self.view) }
-    }
-
     /// Updates what several panes derive from the view.
     pub fn sync(&mut self) {
         self.sync_challenge();
-        self.sync_film();
+        self.timeline.sync_film();
         self.held.sync(&self.view);
         self.watching.sync(&self.view, self.timeline.switches);
         self.selection.sync(&self.view);
@@ -332,11 +352,6 @@ impl Context {
         self.sync_subject();
         self.report_fates();
         self.neighbourhood.follow(&self.view, self.selection.instance, self.selection.observer);
-    }
-
-    /// Updates the digests of the stores. This takes as long as a frame, so only a visible pane asks for it.
-    pub(crate) fn sync_digests(&mut self) {
-        self.digests.sync(&self.view, self.timeline.switches);
     }
 }
 

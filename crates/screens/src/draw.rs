@@ -95,9 +95,10 @@ fn held_mark(release: &Offer) -> String {
 
 /// Returns the way back from a held view. In the past or in a branch, `now` would also leave that place.
 fn release_offer(place: Placement, cx: &Context) -> Offer {
-    let mut offer = match cx.timeline.replay {
-        None => cx.offer(UiCommand::Now, "now"),
-        Some(_) => cx.offer_in_pane(place.focused, UiCommand::Go(Movement::Bottom), "follow"),
+    let mut offer = if cx.showing().is_live() {
+        cx.offer(UiCommand::Now, "now")
+    } else {
+        cx.offer_in_pane(place.focused, UiCommand::Go(Movement::Bottom), "follow")
     };
     // A narrow frame has no room for the keys that first leave the prompt.
     if offer.keys.len() > 1 {

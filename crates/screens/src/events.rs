@@ -24,7 +24,8 @@ impl App {
         let before = self.context.feedback.revision;
         self.context.submitted.clear();
         if let Some(now) = self.context.clock {
-            self.context.extend_charts(now);
+            let passed = self.context.charts.advance(now);
+            self.context.extend_charts(passed);
         }
         let mut hidden = self.hidden.as_deref_mut().filter(|side| side.is_home());
         match (event, &mut hidden) {

@@ -6,6 +6,7 @@
 
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
+use crate::context::showing::Showing;
 use crate::draw::{things, welcome};
 use crate::ids::Screen;
 use crate::offer::Offer;
@@ -132,7 +133,7 @@ fn narration_of(app: &App) -> Vec<Block> {
     let is_told = cx.settings.presenting || app.screens.shows_challenge(cx);
     match () {
         () if !is_told && app.screens.shown != Screen::Overview => Vec::new(),
-        () if cx.view.log.is_empty() && cx.timeline.replay.is_none() && !cx.is_in_demo() => {
+        () if cx.view.log.is_empty() && cx.showing() == Showing::Live => {
             vec![welcome::block(cx)]
         }
         () => narration::blocks(cx),
@@ -166,7 +167,7 @@ fn key_bar(app: &App, made: &[&Offer], has_panes: bool) -> Option<Block> {
         return None;
     }
     if app.completes() {
-        let candidates = app.prompt.candidates(&cx.known_names()).into_iter();
+        let candidates = app.prompt.candidates(&app.known_names()).into_iter();
         let words: Vec<_> = candidates.map(|(word, _)| word).take(HINTS_MAX).collect();
         let complete = Piece::ready(cx.offer(Complete, "complete"));
         return Some(Block::new(

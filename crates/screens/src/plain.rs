@@ -143,7 +143,7 @@ impl PlainMonitor {
     /// Lets time pass, so that no line waits for ever, and the metrics count idle time too.
     pub fn pass_time(&mut self, time: Duration) {
         let hidden = self.app.hidden.iter_mut().map(|side| &mut side.context);
-        hidden.chain([&mut self.app.context]).for_each(|cx| cx.extend_charts_by(time));
+        hidden.chain([&mut self.app.context]).for_each(|cx| cx.extend_charts(time));
         if !self.is_busy()
             && self.turn.pass(time)
             && let Some(open) = self.open_proposals()
@@ -220,7 +220,9 @@ impl PlainMonitor {
         let cx = &mut self.app.context;
         let first = cx.view.log.len();
         let was_paused = cx.view.conditions.paused;
-        if let (Report::Event(event), None) = (&report, &cx.timeline.replay) {
+        if let Report::Event(event) = &report
+            && cx.showing().is_live()
+        {
             self.said.extend(describe(event, &cx.view));
         }
         cx.on_reports(vec![report]);
@@ -355,11 +357,11 @@ impl PlainMonitor {
             || matches!(line.action, Action::NextOr(_)) && !cx.settings.has_lessons;
         match (line.script().cloned(), line.key(), &line.action) {
             // A screen has a window for the answer, and a row for the changes. The cluster prints both.
-            (Some(watch @ ScriptCommand::Watch { .. }), ..) if cx.timeline.replay.is_none() => {
+            (Some(watch @ ScriptCommand::Watch { .. }), ..) if cx.showing().is_live() => {
                 cx.request(watch);
             }
             // The cluster counts a proposal as open until `settle` has printed its answer.
-            (Some(ScriptCommand::Answered), ..) if cx.timeline.replay.is_none() => {
+            (Some(ScriptCommand::Answered), ..) if cx.showing().is_live() => {
                 if let Some(open) = self.open_proposals() {
                     return Err(format!("no answer to {open}"));
                 }

@@ -168,7 +168,7 @@ impl Screens {
             screen: self.shown,
             focus: self.wanted_focus(cx),
             is_holding: cx.is_holding(),
-            is_replay: cx.timeline.replay.is_some(),
+            is_replay: !cx.showing().is_live(),
             zoomed: self.zoomed,
             replicas: u16::try_from(cx.replicas()).unwrap_or(u16::MAX),
             has_sites: cx.view.conditions.topology.is_some(),
@@ -291,7 +291,7 @@ impl Screens {
     /// Stores the panes of the live cluster if the display has switched to a replay, and restores them
     /// after the return.
     pub fn follow_display(&mut self, cx: &Context) {
-        match (cx.timeline.replay.is_some(), self.live_panes.take()) {
+        match (!cx.showing().is_live(), self.live_panes.take()) {
             (true, None) => self.live_panes = Some(Box::new(self.panes.clone())),
             (true, live) => self.live_panes = live,
             (false, Some(live)) => self.panes = *live,

@@ -26,7 +26,7 @@ impl App {
         let changes = |line: &Line| line.script().is_some_and(|command| !command.is_read_only());
         let is_harmful =
             lines.iter().any(changes) || offer.command() == Some(UiCommand::CrashOrRestart);
-        let is_live = self.context.timeline.replay.is_none();
+        let is_live = self.context.showing().is_live();
         let is_confirmed = self.guard.asked_about_click.take().as_ref() == Some(offer);
         if is_harmful && is_live && self.context.is_elsewhere() && !is_confirmed {
             self.guard.asked_about_click = Some(offer.clone());

@@ -60,7 +60,7 @@ impl Guard {
             command == UiCommand::CrashOrRestart || cx.is_elsewhere() && command.changes_cluster()
         });
         let is_harmful = line.action == Action::Reset
-            || (harms_replicas || names_harmful_key) && cx.timeline.replay.is_none();
+            || (harms_replicas || names_harmful_key) && cx.showing().is_live();
         if std::mem::take(&mut self.has_strayed) && is_harmful {
             return Err("you began this line in the panes; Enter runs it, Esc drops it".to_owned());
         }

@@ -5,6 +5,7 @@ use std::mem;
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
+use crate::context::showing::Showing;
 use crate::effect::UiEffect;
 use crate::glossary::{self, Term};
 use crate::ids::PaneId;
@@ -214,8 +215,8 @@ impl App {
 
     /// Goes back by pages of a lesson, by moves of a challenge, or by steps, at most to the start.
     fn go_back(&mut self, count: u32) {
-        let turns_pages = self.screens.lesson().is_some() && self.context.timeline.is_in_lesson();
-        if !turns_pages && !self.context.makes_moves() {
+        let turns_pages = self.screens.lesson().is_some() && self.context.showing().is_lesson();
+        if !turns_pages && self.context.showing() != Showing::Challenge {
             return self.context.step_back(count.into());
         }
         let command = if turns_pages { UiCommand::PreviousPart } else { UiCommand::StepBack };
@@ -263,7 +264,7 @@ impl App {
             return Ok(());
         }
         match (command, Line::read(row, "")) {
-            (UiCommand::Now, _) if self.context.timeline.replay.is_none() => {
+            (UiCommand::Now, _) if self.context.showing().is_live() => {
                 self.context.notify("this is the present already", Severity::Plain);
                 Ok(())
             }

@@ -50,7 +50,7 @@ impl App {
             Some(active) => {
                 active.shows_own_moves() && cx.timeline.position().1 > active.first_move()
             }
-            None => self.screens.lesson().is_some() && !cx.timeline.is_in_lesson(),
+            None => self.screens.lesson().is_some() && !cx.showing().is_lesson(),
         }
     }
 

@@ -116,8 +116,7 @@ impl App {
         // What has happened in the meantime matters more.
         if self.context.feedback.message.is_none() {
             let here = self.way_here().name();
-            let timeline = &self.context.timeline;
-            let is_away = timeline.is_live() && timeline.replay.is_some();
+            let is_away = self.context.timeline.is_live() && !self.context.showing().is_live();
             let away = if is_away { "; for the present, type now" } else { "" };
             self.context
                 .notify(format!("this is {here}; {}{away}", self.to_lessons()), Severity::Plain);

@@ -1,11 +1,11 @@
 //! What panes, keys and reports do to the [`Context`]. Each file has its methods for one topic.
 
 mod branch_execution;
+mod branches;
 mod challenge;
 mod clocks;
 mod commands;
 pub mod comparing;
-mod countdown;
 mod demo;
 mod failed_test;
 mod following;
@@ -50,12 +50,10 @@ impl Context {
 
     /// Processes the time since the start. Returns what has changed.
     pub fn tick(&mut self, now: Duration) -> Ticked {
-        self.extend_charts(now);
+        let passed = self.charts.advance(now);
+        self.extend_charts(passed);
         self.run_branch();
-        // An axis that waits needs one more frame, which says so.
-        let seconds = [&self.view.series, &self.timeline.live_view(&self.view).series]
-            .map(|series| series.present().as_secs().min(series.last_second() + 1));
-        self.has_axis_moved = std::mem::replace(&mut self.charted_seconds, seconds) != seconds;
+        self.charts.tick(&self.view, self.timeline.live_view(&self.view));
         let stores = self.digests.tick(&self.view, now);
         let checks = self.checks.tick(now);
         self.report_violation();
@@ -71,7 +69,7 @@ impl Context {
         self.advance_demo(now);
         self.sync_clocks();
         self.sync_subject();
-        self.feedback.revision += u64::from(self.next_actor().is_some());
+        self.feedback.revision += u64::from(self.waits().next_actor().is_some());
         Ticked { now: self.picture_clock.at(now), stores, checks }
     }
 }

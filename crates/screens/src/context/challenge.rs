@@ -2,22 +2,23 @@
 //! the branches can contradict it.
 
 use crate::context::settings::MonitorSettings;
+use crate::context::timeline::Timeline;
 use crate::shell::action::Onward;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::real_rule::Rescue;
 use epaxos_core::lesson::LessonError;
 use epaxos_core::observe::count::counted;
-use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::timeline::tree::BranchId;
 
 /// A challenge in progress.
 pub(crate) struct ActiveChallenge {
     pub name: String,
     /// The attempt before its first move.
     pub start: Attempt,
-    /// The attempt after the author's solution, and its branch once the user has asked for it.
+    /// The attempt after the author's solution.
     pub solution: Attempt,
-    pub solution_branch: Option<BranchId>,
+    shows_solution: bool,
     /// The attempt at the displayed position, or why there is none.
     pub shown: Result<Attempt, String>,
     /// The commands for the moves that are possible there.
@@ -40,7 +41,7 @@ impl ActiveChallenge {
         Ok(Self {
             name,
             solution: start.demonstration()?,
-            solution_branch: None,
+            shows_solution: false,
             shown: Ok(start.clone()),
             start,
             possible: Vec::new(),
@@ -62,10 +63,12 @@ impl ActiveChallenge {
     }
 
     /// Follows the displayed position. Returns whether it is a new one.
-    pub fn judge(&mut self, run_tree: &RunTree, position: (BranchId, u64)) -> bool {
+    pub fn judge(&mut self, timeline: &Timeline) -> bool {
+        let position = timeline.position();
+        self.shows_solution = timeline.solution == Some(position.0);
         let is_new = self.judged.replace(position) != Some(position);
         if is_new && self.rescue.is_none() {
-            self.shown = self.start.follow(run_tree, position.0, position.1);
+            self.shown = self.start.follow(&timeline.run_tree, position.0, position.1);
             self.possible = self.shown.as_ref().map(Attempt::possible_moves).unwrap_or_default();
         }
         is_new
@@ -75,12 +78,12 @@ impl ActiveChallenge {
     pub fn reopen(&mut self) {
         self.rescue = None;
         self.judged = None;
-        self.solution_branch = None;
+        self.shows_solution = false;
     }
 
     /// Whether the screen shows the author's solution.
     pub fn shows_solution(&self) -> bool {
-        self.judged.is_some_and(|(of, _)| Some(of) == self.solution_branch)
+        self.shows_solution
     }
 
     /// Whether the screen shows the user's own moves.

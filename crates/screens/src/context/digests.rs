@@ -32,7 +32,8 @@ pub struct StoreDigests {
 
 impl StoreDigests {
     /// Updates the digests of small stores. `switches` is the number of switches between clusters so
-    /// far: the digests of another cluster are discarded.
+    /// far: the digests of another cluster are discarded. This takes as long as a frame, so only a visible
+    /// pane calls it.
     pub fn sync(&mut self, view: &View, switches: u64) {
         self.are_unknown = view.config.external;
         self.outsiders =

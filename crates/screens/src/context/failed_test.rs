@@ -1,5 +1,6 @@
 //! The verdict of the grader on the displayed run.
 
+use epaxos_core::observe::view::View;
 use epaxos_protocol::id::InstanceId;
 
 /// A test that the displayed replicas have failed. The grader has more rules than the monitor's checks.
@@ -16,4 +17,12 @@ pub struct FailedTest {
     pub at: u64,
     /// The number of steps of the whole run.
     pub steps: u64,
+}
+
+/// Whether another implementation sends messages that reveal no instance, as in part A of the lab.
+pub(crate) fn shows_only_messages(view: &View) -> bool {
+    let replicas = &view.replicas;
+    view.config.external
+        && replicas.iter().any(|replica| replica.counters.sends.iter().any(|count| *count > 0))
+        && replicas.iter().all(|replica| replica.instances.is_empty())
 }

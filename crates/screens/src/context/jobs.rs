@@ -4,6 +4,9 @@ use crate::context::feedback::Severity;
 use crate::context::run_until::RunUntil;
 use crate::context::schedule_search::ActiveSearch;
 use crate::timeline_command::TimelineCommand;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::Seek;
 use epaxos_core::timeline::what_if::WhatIf;
@@ -20,6 +23,18 @@ pub struct Jobs {
     pub(super) until: Option<RunUntil>,
 }
 
+impl Jobs {
+    /// Refuses a change of the branch while a job continues it.
+    pub(super) fn check_idle_for(&self, command: &ScriptCommand) -> Result<(), String> {
+        match &self.active {
+            Some(BackgroundJob::Advance(advance)) if !command.is_read_only() => {
+                Err(format!("{} is still running; Esc stops it", advance.title))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
 /// A background job.
 #[derive(Debug)]
 pub enum BackgroundJob {
@@ -29,6 +44,24 @@ pub enum BackgroundJob {
     WhatIf(Box<WhatIf>),
     /// Continues a branch until it is idle or reaches a goal.
     Advance(BranchAdvance),
+}
+
+impl BackgroundJob {
+    /// Describes its progress in the displayed run.
+    pub(super) fn describe(&self, view: &View) -> String {
+        match self {
+            Self::Seek(seek, _) => {
+                let last = seek.at().saturating_sub(1);
+                format!("replaying to #{last}, {}% done", seek.percent())
+            }
+            Self::WhatIf(what_if) => {
+                format!("replaying with the change, next is #{}", what_if.next())
+            }
+            Self::Advance(advance) => {
+                format!("{}: {} so far", advance.title, counted(view.log.len(), "step"))
+            }
+        }
+    }
 }
 
 /// The action after a seek.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::context::showing::Showing;
 use crate::rates::{DEFAULT_RATE, RATES, RateChange};
 
 pub use crate::rates::rates;
@@ -42,8 +43,16 @@ impl Playback {
         }
     }
 
-    /// Returns the rate in steps per second.
-    pub(crate) fn steps_per_second(self) -> &'static str {
+    /// Returns the rate in a long and a short form. A lesson has its own pace, which the rate multiplies.
+    pub(crate) fn rate_names(self, showing: Showing) -> [String; 2] {
+        if showing.is_lesson() {
+            let factor = self.factor();
+            return [format!("{factor}x speed"), format!("{factor}x")];
+        }
+        [self.rate().to_owned(), format!("{}/s", self.steps_per_second())]
+    }
+
+    fn steps_per_second(self) -> &'static str {
         RATES[self.rate].2
     }
 

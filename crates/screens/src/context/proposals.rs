@@ -111,7 +111,7 @@ impl Proposals {
     /// Processes a step. The session is executing the request with the number `executing`.
     pub(super) fn on_step(&mut self, step: &Step, executing: Option<u64>) {
         if let (StepInput::Propose(commands), Some(number)) = (&step.input, executing) {
-            for command in commands.iter() {
+            for command in commands {
                 self.on_proposal(number, step.replica, command);
             }
         }

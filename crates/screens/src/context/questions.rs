@@ -1,7 +1,9 @@
 //! The selected question about the selection, and the selected clause of its answer.
 
+use crate::context::selection::Selection;
 use epaxos_core::explain::question::Question;
 use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected question and clause.
@@ -26,4 +28,18 @@ pub(super) struct SelectedSubject {
     pub(super) observer: Option<ReplicaId>,
     pub(super) message: Option<MessageId>,
     pub(super) entry: Option<EntryId>,
+}
+
+impl SelectedSubject {
+    pub(super) fn of(selection: &Selection, view: &View) -> Self {
+        let flight = selection.flight(view);
+        let entry = selection.entry(view);
+        let message = entry.and_then(|entry| entry.step.input.message());
+        Self {
+            instance: selection.instance,
+            observer: selection.observer,
+            message: flight.map(|flight| flight.envelope.id).or(message.map(|own| own.id)),
+            entry: entry.map(|entry| entry.id),
+        }
+    }
 }

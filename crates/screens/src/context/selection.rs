@@ -5,9 +5,10 @@ use std::sync::Arc;
 use crate::following::Following;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::log::{Entry, EntryId, proposed_instance};
 use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected items.
@@ -126,6 +127,25 @@ impl Selection {
         }
         self.target = replica;
         Ok(())
+    }
+
+    /// Returns the command that crashes the selected replica, or restarts it.
+    pub(crate) fn crash_or_restart(&self, view: &View) -> ScriptCommand {
+        let replica = self.replica();
+        if view.replica(replica).up {
+            ScriptCommand::Crash { replica }
+        } else {
+            ScriptCommand::Restart { replica }
+        }
+    }
+
+    /// Changes to the knowledge of the next replica, and after the last one to that of all.
+    pub(super) fn next_observer(&mut self, view: &View) {
+        self.observer = view.ids().nth(self.observer.map_or(0, |observer| observer.index() + 1));
+    }
+
+    pub(super) fn select_newest(&mut self, view: &View) {
+        self.instance = view.log.iter().rev().find_map(|entry| proposed_instance(entry));
     }
 
     /// Returns the replica whose execution order the panes show.

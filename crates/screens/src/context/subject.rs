@@ -13,10 +13,9 @@ use epaxos_protocol::instance::{Path, Phase};
 /// The story of the selected instance, and the time for the next one.
 #[derive(Debug, Default)]
 pub(crate) struct Subject {
-    /// `None` while the user steps.
-    pub story: Option<Story>,
+    story: Option<Story>,
     /// What the instance waits for, once its next turning point is overdue or its leader is down.
-    pub obstacle: Option<String>,
+    obstacle: Option<String>,
     /// Whether the user has submitted a proposal that has no instance yet. It will be the next subject.
     pub awaits_proposal: bool,
     /// Whether the monitor has picked the subject.
@@ -33,6 +32,19 @@ pub(crate) struct Subject {
 }
 
 impl Subject {
+    /// Returns the story of the selected instance. `None` while the user steps, since each step then has a
+    /// sentence of its own.
+    pub fn story(&self) -> Option<&Story> {
+        self.story.as_ref()
+    }
+
+    /// Returns the sentences of the story, each with whether it gives a reason. An obstacle comes last.
+    pub fn story_lines(&self) -> Vec<(&str, bool)> {
+        let told = self.story().into_iter().flat_map(|story| &story.lines);
+        let obstacle = self.obstacle.as_deref().map(|text| (text, true));
+        told.map(|line| (line.text.as_str(), line.is_reason)).chain(obstacle).collect()
+    }
+
     /// Forgets the story.
     pub fn rest(&mut self, view: &View) {
         *self = Self {

@@ -1,23 +1,22 @@
 //! The run, its branches, and the displayed position.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use crate::context::answers::Source;
 use crate::context::checks::Checks;
 use crate::context::lesson_step::{Quiz, StepFilm};
-use crate::context::selection::Selection;
+use crate::context::replay::LiveState;
 use crate::timeline_command::Destination;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::replay_step::ReplayInput;
 use epaxos_core::observe::view::{BreakpointHit, View};
-use epaxos_core::script::session::Session;
-use epaxos_core::script::stepping::steppable;
-use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
+
+pub use crate::context::replay::Replay;
 
 /// The run, its branches, and the displayed position.
 pub struct Timeline {
@@ -42,43 +41,8 @@ pub struct Timeline {
     /// The steps of the run that lead from the lesson's previous step to that position.
     pub(super) film: Option<Box<StepFilm>>,
     pub(crate) quiz: Quiz,
-}
-
-/// A position of a branch, replayed in a simulated cluster.
-pub struct Replay {
-    /// The branch.
-    pub branch: BranchId,
-    /// How many steps of the branch precede the position.
-    pub at: u64,
-    pub(super) cluster: SimulatedCluster,
-    pub(super) session: Session,
-    /// The time of the screen up to which the branch has run. None while the user only looks at it.
-    pub(super) ran_until: Option<Duration>,
-    /// The live cluster. None for a recording.
-    pub(super) live: Option<LiveState>,
-}
-
-/// The live cluster and the selection in it, while a replay is shown.
-pub(super) struct LiveState {
-    pub(super) view: View,
-    pub(super) checks: Checks,
-    pub(super) selection: Selection,
-    /// The last breakpoint hit before the replay was shown.
-    pub(super) last_hit: Option<BreakpointHit>,
-}
-
-impl Replay {
-    /// Returns the view and the checks of the live cluster.
-    pub(super) fn live(&self) -> Option<(&View, &Checks)> {
-        self.live.as_ref().map(|live| (&live.view, &live.checks))
-    }
-
-    /// Whether the cluster can continue without a timer.
-    pub(super) fn can_move(&self) -> bool {
-        let paused = self.cluster.view().conditions.paused;
-        let delayed = !paused && self.cluster.next_delayed().is_some();
-        delayed || steppable(self.cluster.view()).next().is_some()
-    }
+    /// The branch with the solution of the challenge, once the user has asked for it.
+    pub(super) solution: Option<BranchId>,
 }
 
 impl Timeline {
@@ -95,6 +59,7 @@ impl Timeline {
             lesson: None,
             film: None,
             quiz: Quiz::Over,
+            solution: None,
         }
     }
 
@@ -111,7 +76,21 @@ impl Timeline {
 
     /// Returns the view of the live cluster, even while a replay covers it. `shown` is the displayed one.
     pub(crate) fn live_view<'a>(&'a self, shown: &'a View) -> &'a View {
-        self.replay.as_ref().and_then(|replay| replay.live()).map_or(shown, |(view, _)| view)
+        self.covered().map_or(shown, |live| &live.view)
+    }
+
+    /// Like [`Self::live_view`], for the checks.
+    pub(super) fn live_checks<'a>(&'a self, shown: &'a Checks) -> &'a Checks {
+        self.covered().map_or(shown, |live| &live.checks)
+    }
+
+    /// Returns the live cluster, if a replay covers it.
+    pub(super) fn covered(&self) -> Option<&LiveState> {
+        self.replay.as_ref()?.live.as_ref()
+    }
+
+    pub(super) fn covered_mut(&mut self) -> Option<&mut LiveState> {
+        self.replay.as_mut()?.live.as_mut()
     }
 
     /// Whether the user has made branches or bookmarks.
@@ -182,4 +161,94 @@ impl Timeline {
     pub fn is_at_end(&self) -> bool {
         self.position().1 >= self.branch().len()
     }
+
+    /// Whether a branch is read-only: the run itself, that of the active lesson, and a solution.
+    pub(super) fn is_protected(&self, branch: BranchId) -> bool {
+        branch == BranchId::MAIN || self.is_of_lesson(branch) || self.solution == Some(branch)
+    }
+
+    /// Whether a command for the cluster would start a branch here.
+    pub(crate) fn change_starts_branch(&self) -> bool {
+        self.replay
+            .as_ref()
+            .is_some_and(|replay| self.is_protected(replay.branch) || !self.is_at_end())
+    }
+
+    /// Whether time alone will change the displayed branch.
+    pub(crate) fn is_moving(&self) -> bool {
+        self.replay.as_ref().is_some_and(|replay| {
+            let runs = replay.ran_until.is_some() && !replay.cluster.view().conditions.paused;
+            runs && (replay.can_move() || replay.cluster.next_due().is_some())
+        })
+    }
+
+    /// Whether the replay to a position takes too long for one frame.
+    pub(super) fn is_far(&self, branch: BranchId, at: u64) -> bool {
+        self.run_tree.distance(branch, at) > FAR_STEPS
+    }
+
+    /// Returns the position after the next or the previous step that is not a delivery.
+    pub(super) fn nearest_action(&self, forward: bool) -> Result<u64, &'static str> {
+        let (branch, at) = self.position();
+        let is_action = |at: &u64| {
+            let step = self.run_tree.step(branch, at - 1);
+            step.is_some_and(|step| !matches!(step.input, ReplayInput::Deliver(_)))
+        };
+        match at {
+            _ if forward => Ok((at + 1..=self.branch().len()).find(is_action).unwrap_or(u64::MAX)),
+            0 => Err("this is the start of the run"),
+            _ => Ok((1..at).rev().find(is_action).unwrap_or(0)),
+        }
+    }
+
+    /// Returns the position of the next or the previous fork.
+    pub(super) fn nearest_fork(&self, forward: bool) -> Result<u64, &'static str> {
+        let (branch, at) = self.position();
+        let mut forks = self.run_tree.forks(branch).into_iter();
+        let fork =
+            if forward { forks.find(|fork| *fork > at) } else { forks.rfind(|fork| *fork < at) };
+        fork.ok_or("no fork in that direction")
+    }
+
+    /// Bookmarks the displayed position, and returns the name.
+    pub(super) fn bookmark(&mut self, name: Option<String>) -> String {
+        let mut names = (1..=self.bookmarks.len() + 1).map(|number| format!("m{number}"));
+        let name = name
+            .or_else(|| names.find(|name| !self.bookmarks.contains_key(name)))
+            .unwrap_or_default();
+        self.bookmarks.insert(name.clone(), self.position());
+        name
+    }
+
+    /// Describes each branch in a line.
+    pub(super) fn list_branches(&self) -> Vec<String> {
+        let (here, _) = self.position();
+        let lines = self.run_tree.iter().map(|(id, branch)| {
+            let mark = if id == here { "►" } else { " " };
+            let from = branch.fork.map(|(from, at)| {
+                let from = self.run_tree.get(from).map_or("", |parent| parent.name.as_str());
+                format!(", starts in {from} after {}", counted(at, "step"))
+            });
+            let ended = branch.ended.map(|ended| format!(", incomplete: {ended}"));
+            let steps = counted(branch.len(), "step");
+            format!(
+                "{mark} {}: {steps}{}{}",
+                branch.name,
+                from.unwrap_or_default(),
+                ended.unwrap_or_default()
+            )
+        });
+        lines.collect()
+    }
+
+    /// Lets the film of a lesson follow the displayed position.
+    pub(super) fn sync_film(&mut self) {
+        let (_, at) = self.position();
+        if let Some(film) = &mut self.film {
+            film.follow(at);
+        }
+    }
 }
+
+/// The longest replay, in steps, that fits into a frame.
+const FAR_STEPS: u64 = 3_000;

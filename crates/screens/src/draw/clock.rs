@@ -30,7 +30,7 @@ pub fn between(view: &View, steps: [EntryId; 2], measured: Duration) -> String {
 
 /// Returns how long the cluster must run until the next timer of a replica fires.
 pub fn until_timer(cx: &Context, id: ReplicaId) -> Duration {
-    cx.timer_of(id).map(|(_, left, _)| left).unwrap_or_default()
+    cx.waits().timer_of(id).map(|(_, left, _)| left).unwrap_or_default()
 }
 
 /// Returns how much slower than the user's clock those of the replicas run, if they do.

@@ -52,7 +52,7 @@ fn experiment(cx: &Context) -> Option<Hint> {
 }
 
 fn way_on(cx: &Context) -> Option<Hint> {
-    let next = cx.next_timer().and_then(|id| cx.countdown(id));
+    let next = cx.waits().next_timer().and_then(|id| cx.waits().countdown(id));
     if next.is_some_and(|(timer, _)| timer.kind == TimerKind::Recover) {
         return Some(("why this replica? Type", "help timeout".to_owned()));
     }

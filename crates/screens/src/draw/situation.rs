@@ -12,7 +12,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 
 /// Returns the sentence, if the cluster needs one.
 pub fn sentence(cx: &Context) -> Option<String> {
-    if cx.quiz() == Quiz::Open {
+    if cx.showing().quiz() == Quiz::Open {
         return None;
     }
     let Some((cause, _)) = fault(cx) else {
@@ -28,7 +28,7 @@ pub fn sentence(cx: &Context) -> Option<String> {
 pub fn remedy(cx: &Context) -> Option<String> {
     let is_allowed = |line: &String| match cx.challenge_in_force() {
         Some(active) => active.is_possible(line),
-        None => !cx.is_read_only() && !cx.timeline.is_in_lesson(),
+        None => !cx.is_read_only() && !cx.showing().is_lesson(),
     };
     match fault(cx) {
         Some((_, remedy)) => remedy.filter(is_allowed),
@@ -53,8 +53,11 @@ fn fault(cx: &Context) -> Option<Fault> {
 fn stopped_timer(cx: &Context) -> Option<Fault> {
     let is_stuck = cx.view.conditions.paused && cx.view.in_flight.is_empty() && cx.can_pass_time();
     let replica = next_to_wake(&cx.view).filter(|_| is_stuck)?;
-    let remedy =
-        if cx.next_timer().is_some() { "step".to_owned() } else { format!("wake {replica}") };
+    let remedy = if cx.waits().next_timer().is_some() {
+        "step".to_owned()
+    } else {
+        format!("wake {replica}")
+    };
     Some(("Only timers are left, and a pause stops them".to_owned(), Some(remedy)))
 }
 

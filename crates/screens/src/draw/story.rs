@@ -13,7 +13,7 @@ use epaxos_core::explain::Story;
 pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let countdown = own_countdown(cx);
-    let mut sentences = cx.story_lines();
+    let mut sentences = cx.subject.story_lines();
     sentences.extend(countdown.as_deref().map(|sentence| (sentence, true)));
     let last = sentences.len().saturating_sub(1);
     let reason = sentences.iter().rposition(|(_, is_reason)| *is_reason);
@@ -59,15 +59,15 @@ fn in_one_row(sentence: &str, columns: usize) -> String {
 
 /// Says what the first awaited timer will do, if that concerns the command of the story.
 fn own_countdown(cx: &Context) -> Option<String> {
-    let (about, sentence) = cx.countdown_sentence()?;
-    (about == Some(cx.story()?.id)).then_some(sentence)
+    let (about, sentence) = cx.waits().countdown_sentence()?;
+    (about == Some(cx.subject.story()?.id)).then_some(sentence)
 }
 
 /// Says what the first awaited timer will do, if that is no part of the story. It names its own command.
 pub fn other_countdown(cx: &Context) -> Option<String> {
-    let story = cx.story()?;
+    let story = cx.subject.story()?;
     let (about, sentence) =
-        cx.countdown_sentence().filter(|(about, _)| *about != Some(story.id))?;
+        cx.waits().countdown_sentence().filter(|(about, _)| *about != Some(story.id))?;
     let Some(id) = about else { return Some(sentence) };
     let command = cx.view.payload(id).map(|payload| command_name::of(id, payload, cx));
     let name = command.map_or_else(|| id.to_string(), |command| text::cut(&command, COMMAND_MAX));

@@ -65,7 +65,7 @@ fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
     let other = reach::next_serving(view, id)?;
     let brake = match () {
         () if view.conditions.paused => None,
-        () if cx.timeline.replay.is_some() && !cx.has_real_time() => Some("pause"),
+        () if !cx.showing().is_live() && !cx.has_real_time() => Some("pause"),
         () => (!view.conditions.delays_any()).then_some("slow"),
     };
     // The last write is the one that the screen follows.
@@ -90,7 +90,7 @@ pub fn next_steps(cx: &Context) -> Vec<Offer> {
         return Vec::new();
     }
     let suggest = |line: &str| Offer::typed(format!("{} {line}", glyphs::TO), [line.to_owned()]);
-    if cx.timeline.replay.is_some() {
+    if !cx.showing().is_live() {
         // At full speed, a branch is over before the user has seen it.
         let is_fast =
             cx.has_real_time() && cx.view.conditions.slow.is_off() && !cx.view.config.external;

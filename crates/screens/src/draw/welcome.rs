@@ -5,6 +5,8 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use crate::area::{split, take_top};
+use crate::context::failed_test::shows_only_messages;
+use crate::context::showing::Showing;
 use crate::context::{Context, reach};
 use crate::draw::draw_lines;
 use crate::offer::Offer;
@@ -25,11 +27,10 @@ pub(crate) fn is_unused(view: &View) -> bool {
 /// Whether the cluster is unused, and the user can act on it. A web page has the invitation as a [`block`].
 pub(crate) fn is_due(cx: &Context) -> bool {
     is_unused(&cx.view)
-        && !cx.shows_only_messages()
-        && cx.timeline.replay.is_none()
+        && !shows_only_messages(&cx.view)
+        && cx.showing() == Showing::Live
         && cx.failed_test.is_none()
         && !cx.is_read_only()
-        && !cx.is_in_demo()
         && !cx.front_end().is_embedded()
 }
 

@@ -37,7 +37,7 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if restores {
         // The key that quits may still wait.
         interrupt(app);
-        if app.context.offers_to_restore() {
+        if app.context.feedback.asked_to_leave && app.context.legacy().is_some() {
             return app.context.restore_and_leave();
         }
     }
@@ -245,7 +245,7 @@ fn risk(app: &App, command: UiCommand) -> Risk {
         _ if !command.changes_cluster() => Risk::None,
         _ if !app.can_execute(command) => Risk::Change,
         UiCommand::CrashOrRestart => Risk::Harm,
-        _ if !steps && cx.change_starts_branch() => Risk::Harm,
+        _ if !steps && cx.timeline.change_starts_branch() => Risk::Harm,
         _ => Risk::Change,
     }
 }
@@ -283,11 +283,9 @@ fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
 
 fn ask(app: &mut App, command: UiCommand, reason: &str) {
     let cx = &app.context;
-    let replica = cx.selection.replica();
     let effect = match command {
         UiCommand::Quit => "quit".to_owned(),
-        UiCommand::CrashOrRestart if cx.view.replica(replica).up => format!("crash {replica}"),
-        UiCommand::CrashOrRestart => format!("restart {replica}"),
+        UiCommand::CrashOrRestart => cx.selection.crash_or_restart(&cx.view).to_string(),
         UiCommand::PauseOrRun => "pause or run".to_owned(),
         _ => "start a branch".to_owned(),
     };

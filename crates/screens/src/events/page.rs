@@ -154,7 +154,7 @@ impl App {
         {
             return false;
         }
-        let candidates = self.prompt.candidates(&self.context.known_names());
+        let candidates = self.prompt.candidates(&self.known_names());
         candidates.last().is_some_and(|(_, is_shown)| !is_shown)
     }
 }

@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 use crate::area::take_bottom;
 use crate::command::UiCommand;
 use crate::context::checks::PropertyStatus;
+use crate::context::failed_test::shows_only_messages;
 use crate::context::{Context, Navigation, Severity, Ticked};
 use crate::draw::{draw_lines, framed, offers, row_of};
 use crate::glyphs;
@@ -193,7 +194,7 @@ fn status(cx: &Context, property: Property) -> PropertyStatus {
     let rule = cx.failed_test.as_ref().and_then(|test| test.rule.as_deref());
     if rule == Some(property.name()) {
         PropertyStatus::Broken
-    } else if cx.shows_only_messages() {
+    } else if shows_only_messages(&cx.view) {
         PropertyStatus::Unknown
     } else {
         cx.checks.status(property)
@@ -257,7 +258,7 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
             lines.extend(verdict.map(|line| Line::styled(format!(" {line}"), theme.bad())));
         }
         let mut about = property.description();
-        if cx.shows_only_messages() {
+        if shows_only_messages(&cx.view) {
             about.insert_str(0, "Not checked: the messages lack fields. ");
         } else if cx.view.config.external && !is_checked(cx, property) {
             about.insert_str(0, "Not checked: the executions of these replicas are not visible. ");

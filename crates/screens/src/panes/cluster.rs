@@ -89,7 +89,7 @@ impl Pane for ClusterPane {
             self.topology.clone_from(topology);
         }
         self.selected = self.selected.min(cx.replicas() - 1);
-        self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
+        self.link.take_if(|link| link.from.max(link.to) > ReplicaId::from_index(cx.replicas() - 1));
         self.picked.take_if(|id| cx.view.in_flight.get(*id).is_none());
         let moves = !place.area.is_empty() && !cx.settings.reduces_motion && cx.film().is_none();
         self.traffic.sync(cx.picture_clock().filter(|_| moves), cx);
@@ -140,7 +140,7 @@ impl Pane for ClusterPane {
             labels.iter().rfind(|label| label.cells.contains(at)).map(|label| label.marker.id)
         };
         if let Some(id) = clicked {
-            if self.picked.replace(id) == Some(id) && cx.challenge.is_some() {
+            if self.picked.replace(id) == Some(id) && cx.showing().is_of_challenge() {
                 cx.trigger(PendingInput::Deliver(id));
             } else {
                 cx.pick_message(id);
@@ -225,7 +225,7 @@ impl ClusterPane {
     fn legend(&self, cx: &Context) -> Line<'static> {
         let signs = match (self.has_cards, cx.running_story()) {
             (false, _) => " ● request  ○ reply ",
-            _ if cx.quiz() == Quiz::Open => " ■ vote  ≠ differing reply ",
+            _ if cx.showing().quiz() == Quiz::Open => " ■ vote  ≠ differing reply ",
             (true, None) => " ■ vote  ≠ differing reply  □ missing ",
             (true, Some(_)) => " • other commands  ■ vote  ≠ differing reply  □ missing ",
         };
@@ -236,7 +236,7 @@ impl ClusterPane {
         let theme = cx.theme();
         for Label { marker, text, cells } in labels::of(map, markers, &self.border, cx) {
             let is_next = cx.is_stepping()
-                && !cx.timeline.is_in_lesson()
+                && !cx.showing().is_lesson()
                 && cx.selection.input == Some(PendingInput::Deliver(marker.id));
             let style = kind_style(theme, marker.kind).patch(theme.strong());
             let style = match () {

@@ -159,7 +159,7 @@ impl LessonPane {
 
     /// Whether the pane shows the lesson, and the displayed position is that of its current step.
     fn is_in_lesson(&self, cx: &Context) -> bool {
-        self.shown_lesson().is_some() && cx.timeline.is_in_lesson()
+        self.shown_lesson().is_some() && cx.showing().is_lesson()
     }
 
     /// Starts a lesson, or shows the error if it cannot be played.
@@ -258,7 +258,7 @@ impl LessonPane {
         match self.shown_lesson() {
             None if forward => self.open_selected(cx),
             None => {}
-            Some(_) if !cx.timeline.is_in_lesson() => self.return_to_lesson(cx),
+            Some(_) if !cx.showing().is_lesson() => self.return_to_lesson(cx),
             // A paused film goes on step by step.
             Some(_) if cx.is_within_film() && !cx.playback.on && (forward || !is_at_start(cx)) => {
                 match (forward, cx.timeline.is_after_lesson_step()) {

@@ -13,6 +13,7 @@ use ratatui::text::{Line, Span};
 
 use crate::area::{SizeClass, take_top};
 use crate::command::{Movement, UiCommand};
+use crate::context::failed_test::shows_only_messages;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
 use crate::draw::members;
@@ -161,7 +162,7 @@ impl Pane for LogsPane {
 
 impl LogsPane {
     fn replica(&self, cx: &Context) -> ReplicaId {
-        self.chosen.unwrap_or(cx.selection.target).min(cx.last_replica())
+        self.chosen.unwrap_or(cx.selection.target).min(ReplicaId::from_index(cx.replicas() - 1))
     }
 
     /// Moves the selection through the current column. At its end, the selection follows again.
@@ -263,7 +264,7 @@ fn share(area: Rect, index: usize, cx: &Context) -> Rect {
 
 /// Says why the logs have no entries.
 fn render_empty(frame: &mut Frame, rows: Rect, cx: &Context) {
-    let lines: &[&str] = if cx.shows_only_messages() {
+    let lines: &[&str] = if shows_only_messages(&cx.view) {
         &[" These messages lack the fields that fill a log.", " Trace and Space-time show them."]
     } else {
         &[" The logs are empty. Each replica has a column."]
@@ -286,7 +287,7 @@ fn heading(
         (None, true, lagging) => lagging.map(|_| "LAGGING"),
     };
     let fault = fault.filter(|_| !replica.is_removed()).map(|it| (it.to_owned(), theme.bad()));
-    let timer = cx.countdown(id).map(|(_, left)| {
+    let timer = cx.waits().countdown(id).map(|(_, left)| {
         let left = text::seconds_left(left);
         let long = format!("timeout {left}");
         let fits = " R0 ".len() + long.len() + marks <= columns;

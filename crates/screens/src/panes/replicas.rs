@@ -57,7 +57,7 @@ impl Pane for ReplicasPane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         if !place.area.is_empty() {
-            cx.sync_digests();
+            cx.digests.sync(&cx.view, cx.timeline.switches);
         }
         self.list.selected = self.list.selected.min(cx.replicas() - 1);
         self.list.keep_in_view(cx.replicas(), place.height(HEADINGS));

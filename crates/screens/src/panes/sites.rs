@@ -38,7 +38,7 @@ impl Pane for SitesPane {
         let (theme, order) = (cx.theme(), cx.view.config.options.quorum_order);
         let measured =
             if cx.view.series.was_slowed() { " on the replicas' clocks" } else { ", round trips" };
-        let remark = match cx.quiz() {
+        let remark = match cx.showing().quiz() {
             Quiz::Over => format!("median commit and answer{measured}; {order} quorums"),
             Quiz::Ahead | Quiz::Open => "round trips".to_owned(),
         };
@@ -58,7 +58,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let (theme, view) = (cx.theme(), &cx.view);
     let styles = std::iter::once(theme.heading()).chain(std::iter::repeat(theme.text()));
     if let Some(topology) = &view.conditions.topology
-        && cx.quiz() != Quiz::Over
+        && cx.showing().quiz() != Quiz::Over
     {
         let lines = distances(topology, view).into_iter().zip(styles);
         return lines.map(|(line, style)| Line::styled(line, style)).collect();
@@ -83,7 +83,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 /// Returns the width of the pane with its frame, while it shows only the round trips.
 pub(crate) fn distances_width(cx: &Context) -> Option<u16> {
     let topology = cx.view.conditions.topology.as_ref()?;
-    if cx.quiz() == Quiz::Over {
+    if cx.showing().quiz() == Quiz::Over {
         return None;
     }
     u16::try_from(text::width(distances(topology, &cx.view).first()?) + 2).ok()

@@ -64,7 +64,7 @@ impl Pane for StorePane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         if !place.area.is_empty() {
-            cx.sync_digests();
+            cx.digests.sync(&cx.view, cx.timeline.switches);
         }
         self.find_matches(cx);
         let rows = place.height(HEADINGS);

@@ -10,6 +10,7 @@ use crate::app::{App, Mode};
 use crate::area::{split, take_bottom};
 use crate::command::UiCommand;
 use crate::context::Severity;
+use crate::context::showing::Showing;
 use crate::draw::{draw_lines, offers, reason, situation};
 use crate::offer::Offer;
 use crate::overlay::Overlay;
@@ -117,7 +118,7 @@ const SENTENCE_ROWS: usize = 8;
 /// Returns an error in the typed line, the result of a command, or the news of a watch.
 fn message(app: &App) -> Option<(String, Style)> {
     let (cx, theme) = (&app.context, app.context.theme());
-    if let Some(demo) = cx.demo.as_ref().filter(|_| cx.timeline.replay.is_none()) {
+    if let (Showing::Demo, Some(demo)) = (cx.showing(), &cx.demo) {
         return Some((demo.sentence.clone(), theme.strong()));
     }
     if let Some(warning) = &cx.feedback.warning {

@@ -8,6 +8,7 @@ use ratatui::text::{Line, Span};
 use crate::area::split;
 use crate::command::UiCommand;
 use crate::context::lesson_step::Quiz;
+use crate::context::showing::Showing;
 use crate::context::{Context, ShownCluster, reach};
 use crate::draw::situation::spaced;
 use crate::draw::{clock, members, offers, welcome};
@@ -58,9 +59,9 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
 fn motion(cx: &Context) -> Option<String> {
     let slow = cx.view.conditions.slow;
     if cx.playback.on {
-        Some(format!("{} PLAY {}", glyphs::RUNNING, cx.rate_names()[0]))
+        Some(format!("{} PLAY {}", glyphs::RUNNING, cx.playback.rate_names(cx.showing())[0]))
     } else if cx.stands_still() {
-        let is_at_end = cx.timeline.replay.is_none() || cx.is_speed_of_cluster();
+        let is_at_end = cx.showing().is_live() || cx.is_speed_of_cluster();
         (is_at_end && cx.view.conditions.paused).then(|| format!("{} PAUSED", glyphs::PAUSED))
     } else if slow.is_off() {
         Some(format!("{} RUN", glyphs::RUNNING))
@@ -160,7 +161,7 @@ fn checks(cx: &Context, wide: bool) -> (String, Style) {
         None => ("checks ok".to_owned(), theme.text()),
         Some(0) if cx.checks.is_partial() => ("decisions ok".to_owned(), theme.text()),
         // A look back checks the run from its start, which takes too long for so many steps.
-        Some(0) if cx.timeline.replay.is_some() && wide => {
+        Some(0) if !cx.showing().is_live() && wide => {
             ("too many steps to check here".to_owned(), theme.notable())
         }
         Some(0) => ("unchecked".to_owned(), theme.notable()),
@@ -171,26 +172,19 @@ fn checks(cx: &Context, wide: bool) -> (String, Style) {
 
 /// Returns the branch and the last step on show; `None` while the screen shows the live cluster.
 fn place(cx: &Context, wide: bool) -> Option<String> {
-    cx.timeline.replay.as_ref()?;
     let (branch, steps) = cx.timeline.position();
-    if cx.timeline.is_in_lesson() {
-        return Some("LESSON".to_owned());
-    }
-    if cx.challenge.is_some() {
-        return Some("CHALLENGE".to_owned());
-    }
     let name = &cx.timeline.branch().name;
-    let shown = match (branch == BranchId::MAIN, wide) {
-        // The list of lessons stands over an empty run.
-        (true, _) if cx.settings.has_lessons && cx.timeline.branch().is_empty() => {
-            return Some("LESSONS".to_owned());
-        }
-        (true, true) if cx.timeline.is_live() => "LOOKING BACK".to_owned(),
-        (true, true) => "RECORDED".to_owned(),
-        (true, false) => "BACK".to_owned(),
-        (false, _) if cx.timeline.is_of_lesson(branch) => "LESSON".to_owned(),
-        (false, true) => format!("BRANCH {name}"),
-        (false, false) => name.clone(),
+    let shown = match (cx.showing(), wide) {
+        (Showing::Live | Showing::Demo, _) => return None,
+        (Showing::Lessons, _) => return Some("LESSONS".to_owned()),
+        (Showing::Lesson(_), _) => return Some("LESSON".to_owned()),
+        (Showing::Challenge | Showing::Solution, _) => return Some("CHALLENGE".to_owned()),
+        (Showing::Past, true) => "LOOKING BACK".to_owned(),
+        (Showing::Recording, true) => "RECORDED".to_owned(),
+        (Showing::Past | Showing::Recording, false) => "BACK".to_owned(),
+        (Showing::Branch, _) if cx.timeline.is_of_lesson(branch) => "LESSON".to_owned(),
+        (Showing::Branch, true) => format!("BRANCH {name}"),
+        (Showing::Branch, false) => name.clone(),
     };
     let last = match (steps.checked_sub(1), wide) {
         (None, true) => "at the start".to_owned(),
@@ -212,11 +206,10 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         facts.push(notable(format!("busy: {command}{others}")));
     }
     facts.extend(view.config.external.then(|| setting("INFERRED")));
-    let steps = match cx.timeline.replay {
-        Some(_) => {
-            format!("{} of {}", view.log.len(), counted(cx.timeline.branch().len(), "step"))
-        }
-        None => counted(view.log.len(), "step"),
+    let steps = if cx.showing().is_live() {
+        counted(view.log.len(), "step")
+    } else {
+        format!("{} of {}", view.log.len(), counted(cx.timeline.branch().len(), "step"))
     };
     // Under a load, the counts of the paths say more.
     let rank = if view.load.is_some() && !cx.is_stepping() { Rank::Detail } else { Rank::Count };
@@ -235,7 +228,7 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         };
         facts.push(HeaderFact::new(Rank::Fault, format!("{stopped}{later}"), theme.bad()));
     }
-    if let Some((replica, left)) = cx.next_actor() {
+    if let Some((replica, left)) = cx.waits().next_actor() {
         let next = format!("next: {replica} in {}", text::seconds_left(left));
         facts.push(HeaderFact::new(Rank::Fault, next, theme.notable()));
     }
@@ -281,7 +274,7 @@ fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
     // Timeouts take this much longer.
     if let Some(factor) = clock::slowdown(cx)
         && cx.is_speed_of_cluster()
-        && !cx.clock_speed().is_off()
+        && !cx.waits().speed().is_off()
     {
         facts.push(HeaderFact::new(Rank::Detail, format!("clocks {factor}× slower"), theme.dim()));
     }
@@ -332,7 +325,7 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
     let short = format!("{failures} may fail");
     let middle = format!("{short}, fast quorum {fast}");
     let long = format!("{middle}, slow quorum {slow}");
-    if cx.quiz() == Quiz::Over {
+    if cx.showing().quiz() == Quiz::Over {
         facts.push(detail(short).or(middle).or(long));
     }
     facts
@@ -378,7 +371,7 @@ fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
         let fault = |text| HeaderFact::new(Rank::Fault, text, cx.theme().bad());
         match replicas.len() {
             0 => None,
-            1 if state == "LAGGING" && cx.quiz() != Quiz::Open => {
+            1 if state == "LAGGING" && cx.showing().quiz() != Quiz::Open => {
                 Some(fault(named.clone()).or(named + ": fetches a snapshot"))
             }
             1 => Some(fault(named)),

@@ -31,8 +31,7 @@ impl Control {
 
     /// On the page of a lesson, a step is one of the lesson.
     pub fn command(self, app: &App) -> UiCommand {
-        let turns_pages =
-            app.screens.shown == Screen::Lesson && app.context.timeline.is_in_lesson();
+        let turns_pages = app.screens.shown == Screen::Lesson && app.context.showing().is_lesson();
         match self {
             Self::Back if turns_pages => UiCommand::PreviousPart,
             Self::Step if turns_pages => UiCommand::NextPart,
@@ -142,7 +141,7 @@ pub(crate) fn command_at(at: Position, app: &App) -> Option<UiCommand> {
 fn speed(cx: &Context, columns: usize) -> String {
     let slow = cx.view.conditions.slow;
     let [long, short] = if !cx.is_speed_of_cluster() {
-        cx.rate_names()
+        cx.playback.rate_names(cx.showing())
     } else if slow.is_off() {
         ["full speed", "full"].map(str::to_owned)
     } else {

@@ -9,6 +9,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use crate::app::{App, Mode};
 use crate::area::split;
 use crate::command::UiCommand;
+use crate::context::failed_test::shows_only_messages;
 use crate::draw::{guide, offers};
 use crate::offer::Offer;
 use crate::prompt::Prompt;
@@ -116,12 +117,12 @@ pub(crate) fn suggestion(app: &App) -> String {
     let sentence = match app.mode {
         Mode::Filter(_) => "kind= from= to= key= path= replica= instance= since=#40 !not word",
         _ if cx.demo.is_some() => "",
-        _ if cx.failed_test.is_some() && cx.shows_only_messages() => {
+        _ if cx.failed_test.is_some() && shows_only_messages(&cx.view) => {
             "type space-time to see the messages"
         }
         _ if cx.is_read_only()
             || cx.failed_test.is_some()
-            || cx.view.config.external && cx.timeline.replay.is_some() =>
+            || cx.view.config.external && !cx.showing().is_live() =>
         {
             "ask a question, such as why R0.0 or status"
         }
@@ -131,8 +132,8 @@ pub(crate) fn suggestion(app: &App) -> String {
         _ if of_selection(app).is_some() => {
             return format!("proposals go to {}", cx.selection.target);
         }
-        _ if cx.change_starts_branch() => "a command here starts a simulated branch",
-        _ if cx.timeline.replay.is_some() => "commands go to this simulated branch",
+        _ if cx.timeline.change_starts_branch() => "a command here starts a simulated branch",
+        _ if !cx.showing().is_live() => "commands go to this simulated branch",
         _ => {
             let (advice, line) = guide::hint(cx);
             return format!("{advice} {line}");
@@ -199,7 +200,7 @@ fn candidates(app: &App, prompt: &Prompt, room: usize) -> Vec<Span<'static>> {
     }
     let mut left = room;
     let mut spans = Vec::new();
-    for (candidate, shown) in prompt.candidates(&app.context.known_names()) {
+    for (candidate, shown) in prompt.candidates(&app.known_names()) {
         let needed = text::width(&candidate) + 1;
         if needed > left {
             break;

@@ -78,7 +78,7 @@ struct TimelineCell {
 fn cells(cx: &Context, width: usize) -> Vec<TimelineCell> {
     let theme = cx.theme();
     let (_, at) = cx.timeline.position();
-    let past = cx.timeline.replay.is_some();
+    let past = !cx.showing().is_live();
     let at = if past { at } else { cx.view.log.len() };
     let end = if past { cx.timeline.branch().len() } else { at };
     let mut left = width.saturating_sub(2);
@@ -124,7 +124,7 @@ fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
     let span = match (words, is_current) {
         (words, true) => {
             let words = words.map(|words| format!(" {words}")).unwrap_or_default();
-            let style = if cx.timeline.replay.is_some() { theme.selection() } else { style };
+            let style = if cx.showing().is_live() { style } else { theme.selection() };
             Span::styled(format!(" [#{number}{words}] "), style)
         }
         (Some(words), false) => Span::styled(format!(" {words} "), style),

@@ -2,6 +2,7 @@
 
 use crate::command::UiCommand;
 use crate::context::challenge::ActiveChallenge;
+use crate::context::showing::Showing;
 use crate::context::{Context, Navigation, Severity};
 use crate::rates::PRESENTATION_RATE;
 use epaxos_core::challenge::attempt::Attempt;
@@ -34,16 +35,11 @@ impl Context {
         }
     }
 
-    /// Whether the screen shows the user's own moves in a challenge.
-    pub(crate) fn makes_moves(&self) -> bool {
-        self.challenge.as_deref().is_some_and(ActiveChallenge::shows_own_moves)
-    }
-
     /// Judges the displayed position.
     pub(crate) fn sync_challenge(&mut self) {
         let Some(active) = &mut self.challenge else { return };
         // The panes show the instance of the last step.
-        if active.judge(&self.timeline.run_tree, self.timeline.position())
+        if active.judge(&self.timeline)
             && let Some(id) = self.view.log.iter().rev().find_map(|entry| instance_of(entry))
         {
             self.selection.select_for_program(id);
@@ -62,7 +58,7 @@ impl Context {
         if attempt.is_solved() && !attempt.is_watched() {
             active.new_win = Some(attempt.clone());
         }
-        if self.change_starts_branch() {
+        if self.timeline.change_starts_branch() {
             self.begin_branch(None)?;
         }
         self.feedback.message = None;
@@ -97,11 +93,8 @@ impl Context {
         let Some(active) = &self.challenge else { return };
         let first = active.first_move();
         let steps = active.solution.steps(first);
-        let branch = self.show_steps(self.timeline.position().0, first, steps, first);
+        self.timeline.solution = self.show_steps(self.timeline.position().0, first, steps, first);
         self.playback.rate = PRESENTATION_RATE;
-        if let Some(active) = &mut self.challenge {
-            active.solution_branch = branch;
-        }
     }
 
     /// Plays the winning moves on a cluster with all rules, up to the step that has other effects there.
@@ -174,7 +167,7 @@ impl Context {
         match command {
             Play | PauseOrRun if self.playback.on => false,
             Step | Play | PauseOrRun if self.has_next_step() => false,
-            StepAll if self.has_next_step() && !self.makes_moves() => false,
+            StepAll if self.has_next_step() && self.showing() != Showing::Challenge => false,
             Step | StepAll | Play | PauseOrRun | Round => !active.is_possible("deliver"),
             UiCommand::Open => self.selection.focused.previews && active.possible.is_empty(),
             Drop => !active.is_possible("drop"),

@@ -3,8 +3,6 @@
 use std::time::Duration;
 
 use crate::context::{Context, Severity};
-use epaxos_core::control::stepwise::Stepwise;
-use epaxos_core::observe::slow_motion::SlowMotion;
 
 impl Context {
     /// Whether a branch follows the clock of the screen. In a film and without a screen, only the commands
@@ -21,7 +19,7 @@ impl Context {
 
     /// Whether a pause keeps the picture of the running cluster.
     pub(crate) fn is_frozen(&self) -> bool {
-        self.stands_still() && self.subject.is_held && self.subject.story.is_some()
+        self.stands_still() && self.subject.is_held && self.subject.story().is_some()
     }
 
     /// Whether the screen has the detail of single steps, and no story.
@@ -34,21 +32,11 @@ impl Context {
         self.clock.map(|now| self.picture_clock.at(now))
     }
 
-    /// Returns the present speed of the displayed clocks. Only the monitor's own leave out idle time.
-    pub(crate) fn clock_speed(&self) -> SlowMotion {
-        if self.shows_own_replicas() { self.view.pace() } else { self.view.conditions.slow }
-    }
-
-    /// Whether the displayed replicas run in this process.
-    pub(super) fn shows_own_replicas(&self) -> bool {
-        self.timeline.replay.is_some() || !self.is_elsewhere()
-    }
-
     pub(crate) fn sync_clocks(&mut self) {
         self.picture_clock.set_frozen(self.is_frozen(), self.clock.unwrap_or_default());
         let simulated = self.timeline.replay.as_ref().map(|replay| &replay.cluster);
         let running = if self.stands_still() { None } else { self.clock };
-        let running = running.map(|now| (now, self.clock_speed()));
+        let running = running.map(|now| (now, self.waits().speed()));
         self.timers.sync(&self.view, running, simulated);
     }
 
@@ -58,12 +46,6 @@ impl Context {
         if let Some(replay) = &mut self.timeline.replay {
             replay.ran_until = now;
         }
-    }
-
-    /// Whether time alone will change the displayed branch.
-    pub(crate) fn is_branch_moving(&self) -> bool {
-        let Some(replay) = &self.timeline.replay else { return false };
-        !self.stands_still() && (replay.can_move() || replay.cluster.next_due().is_some())
     }
 
     /// Runs the displayed branch up to the present.
@@ -88,16 +70,13 @@ impl Context {
     }
 
     /// Tells the charts of each running cluster how much time has passed.
-    pub(crate) fn extend_charts(&mut self, now: Duration) {
-        let passed = now.saturating_sub(self.charted_until.unwrap_or(now));
-        self.charted_until = self.charted_until.max(Some(now));
-        self.extend_charts_by(passed);
-    }
-
-    pub(crate) fn extend_charts_by(&mut self, passed: Duration) {
+    pub(crate) fn extend_charts(&mut self, passed: Duration) {
         let shown = (!self.stands_still()).then_some(&mut self.view);
-        let live = self.timeline.replay.as_mut().and_then(|replay| replay.live.as_mut());
-        let hidden = live.map(|live| &mut live.view).filter(|view| !view.conditions.paused);
+        let hidden = self
+            .timeline
+            .covered_mut()
+            .map(|live| &mut live.view)
+            .filter(|view| !view.conditions.paused);
         for view in shown.into_iter().chain(hidden) {
             view.series.wait(passed, view.conditions.slow);
         }

@@ -2,6 +2,7 @@
 
 use crate::command::UiCommand;
 use crate::context::faults::is_faulty;
+use crate::context::showing::Showing;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use crate::keys::KeyContext;
@@ -11,8 +12,6 @@ use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::StepCount;
-use epaxos_core::timeline::tree::BranchId;
-use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a command of the shared state. Returns false for all other commands.
@@ -32,9 +31,9 @@ impl Context {
                 let replica = self.selection.replica();
                 self.submit(ScriptCommand::Wake { replica });
             }
-            UiCommand::CrashOrRestart => self.crash_or_restart(),
+            UiCommand::CrashOrRestart => self.submit(self.selection.crash_or_restart(&self.view)),
             UiCommand::HealAll => self.submit(ScriptCommand::Heal { from: None, to: None }),
-            UiCommand::Observer => self.next_observer(),
+            UiCommand::Observer => self.selection.next_observer(&self.view),
             UiCommand::Mouse => self.toggle_mouse(),
             UiCommand::NextTheme => {
                 self.settings.theme = self.settings.theme.next();
@@ -49,29 +48,22 @@ impl Context {
     /// Executes a command for time travel or branches. Returns false for all other commands.
     fn handle_time(&mut self, command: UiCommand) -> bool {
         self.playback.on &= command != UiCommand::StepBack;
+        let mut result = Ok(());
         match command {
-            UiCommand::StepBack if self.makes_moves() => self.undo_move(),
-            UiCommand::Start if self.challenge.is_some() => self.start_again(),
+            UiCommand::StepBack if self.showing() == Showing::Challenge => self.undo_move(),
             UiCommand::StepBack => self.step_back(1),
-            UiCommand::PreviousAction => self.go_to_action(false),
-            UiCommand::NextAction => self.go_to_action(true),
-            UiCommand::PreviousFork => self.go_to_fork(false),
-            UiCommand::NextFork => self.go_to_fork(true),
-            UiCommand::Start | UiCommand::Now => {
-                let start = command == UiCommand::Start;
-                let destination = if start { Destination::Start } else { Destination::Now };
-                let result = self.execute_timeline_command(TimelineCommand::GoTo(destination));
-                self.notify_error(result);
+            UiCommand::Start if self.showing().is_of_challenge() => self.start_again(),
+            UiCommand::Start => result = self.go_to_destination(&Destination::Start),
+            UiCommand::Now => result = self.go_to_destination(&Destination::Now),
+            UiCommand::PreviousAction => self.go_along(self.timeline.nearest_action(false)),
+            UiCommand::NextAction => self.go_along(self.timeline.nearest_action(true)),
+            UiCommand::PreviousFork => self.go_along(self.timeline.nearest_fork(false)),
+            UiCommand::NextFork => self.go_along(self.timeline.nearest_fork(true)),
+            UiCommand::Bookmark => {
+                result = self.execute_timeline_command(TimelineCommand::Bookmark(None));
             }
-            UiCommand::Bookmark => self.bookmark(None),
-            UiCommand::Compare => {
-                let result = self.compare(None, None);
-                self.notify_error(result);
-            }
-            UiCommand::Branch => {
-                let result = self.begin_branch(None);
-                self.notify_error(result);
-            }
+            UiCommand::Compare => result = self.compare(None, None),
+            UiCommand::Branch => result = self.begin_branch(None),
             UiCommand::WhatIf => {
                 let (_, here) = self.timeline.position();
                 if let Some(at) = self.selection.focused.entry.or(here.checked_sub(1)) {
@@ -80,6 +72,7 @@ impl Context {
             }
             _ => return false,
         }
+        self.notify_error(result);
         true
     }
 
@@ -91,14 +84,17 @@ impl Context {
             UiCommand::Step => self.can_step(),
             UiCommand::PauseOrRun | UiCommand::Play => self.can_play(),
             UiCommand::Round | UiCommand::StepAll => conditions.paused && is_held(),
-            UiCommand::Start if self.challenge.is_some() => true,
+            UiCommand::Start if self.showing().is_of_challenge() => true,
             UiCommand::StepBack | UiCommand::PreviousAction | UiCommand::Start => {
                 self.timeline.position().1 > 0
             }
             UiCommand::NextAction | UiCommand::NextFork => self.has_next_step(),
-            UiCommand::Now if self.timeline.is_live() => self.timeline.replay.is_some(),
-            UiCommand::Now if self.settings.has_lessons => self.way_back.is_some(),
-            UiCommand::Now => self.has_next_step() || self.timeline.position().0 != BranchId::MAIN,
+            UiCommand::Now => match self.showing() {
+                _ if self.settings.has_lessons => self.way_back.is_some(),
+                Showing::Live | Showing::Demo => false,
+                Showing::Recording => self.has_next_step(),
+                _ => true,
+            },
             UiCommand::WhatIf => !self.view.log.is_empty(),
             UiCommand::Release => !conditions.holds.is_empty(),
             UiCommand::Wake => self.view.replica(self.selection.replica()).timer.is_some(),
@@ -158,7 +154,7 @@ impl Context {
             When::CutLink => !conditions.cuts.is_empty(),
             When::CrashedReplica => self.view.replicas.iter().any(|replica| !replica.up),
             When::Timer => has_timer(),
-            When::Challenge => self.challenge.is_some(),
+            When::Challenge => self.showing().is_of_challenge(),
             When::LessonOrChallenge => self.challenge.is_some() || self.timeline.lesson.is_some(),
         }
     }
@@ -168,26 +164,10 @@ impl Context {
         let Some(pressed) = &mut self.playback.reached_end else { return false };
         *pressed = true;
         let key = self.key(KeyContext::Normal, command);
-        let place =
-            if self.timeline.replay.is_some() { "the last step" } else { "the live cluster" };
+        let place = if self.showing().is_live() { "the live cluster" } else { "the last step" };
         let message = format!("this is {place}; release {key} before the next step");
         self.notify(message, Severity::Plain);
         true
-    }
-
-    fn crash_or_restart(&mut self) {
-        let replica = self.selection.replica();
-        self.submit(if self.view.replica(replica).up {
-            ScriptCommand::Crash { replica }
-        } else {
-            ScriptCommand::Restart { replica }
-        });
-    }
-
-    fn next_observer(&mut self) {
-        let next = self.selection.observer.map_or(0, |observer| observer.index() + 1);
-        let next = ReplicaId::all(self.replicas()).nth(next);
-        self.selection.observer = next;
     }
 
     fn toggle_mouse(&mut self) {

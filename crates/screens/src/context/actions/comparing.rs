@@ -9,28 +9,6 @@ use epaxos_core::timeline::compare::{Comparison, ComparisonRow, compare};
 use epaxos_core::timeline::tree::BranchId;
 
 impl Context {
-    /// Lists all branches.
-    pub(super) fn list_branches(&mut self) {
-        let (here, _) = self.timeline.position();
-        let lines = self.timeline.run_tree.iter().map(|(id, branch)| {
-            let mark = if id == here { "►" } else { " " };
-            let from = branch.fork.map(|(from, at)| {
-                let from = self.timeline.run_tree.get(from).map_or("", |it| it.name.as_str());
-                format!(", starts in {from} after {}", counted(at, "step"))
-            });
-            let ended = branch.ended.map(|ended| format!(", incomplete: {ended}"));
-            let (name, len) = (&branch.name, branch.len());
-            format!(
-                "{mark} {name}: {}{}{}",
-                counted(len, "step"),
-                from.unwrap_or_default(),
-                ended.unwrap_or_default()
-            )
-        });
-        let lines: Vec<_> = lines.collect();
-        self.show_result("branches".to_owned(), Ok(lines));
-    }
-
     /// Shows the differences between two branches. The default of the first is the parent of the
     /// current branch, and the default of the second is the current branch.
     pub(super) fn compare(&mut self, one: Option<&str>, other: Option<&str>) -> Result<(), String> {

@@ -1,17 +1,9 @@
-//! Opens a failed test at its cause, and says how much its messages show.
+//! Opens a failed test at its cause.
 
 use crate::context::{Context, Navigation, Severity};
 use epaxos_core::timeline::tree::BranchId;
 
 impl Context {
-    /// Whether another implementation sends messages that reveal no instance, as in part A of the lab.
-    pub(crate) fn shows_only_messages(&self) -> bool {
-        let replicas = &self.view.replicas;
-        self.view.config.external
-            && replicas.iter().any(|replica| replica.counters.sends.iter().any(|count| *count > 0))
-            && replicas.iter().all(|replica| replica.instances.is_empty())
-    }
-
     /// Goes to the failure, if the step that has just arrived completes its run.
     pub(super) fn show_failed_test(&mut self) {
         let is_complete =

@@ -2,14 +2,13 @@
 
 use crate::context::{Context, Navigation};
 use crate::following::Following;
-use epaxos_core::observe::log::proposed_instance;
 use epaxos_protocol::instance::Phase;
 
 impl Context {
     /// Whether the views of the selected instance stay behind the run.
     pub(crate) fn is_selection_held(&self) -> bool {
         // A challenge ends on the instance that decides it, and nothing newer can follow.
-        let ends_challenge = self.selection.follow_suspended && self.challenge.is_some();
+        let ends_challenge = self.selection.follow_suspended && self.showing().is_of_challenge();
         !self.selection.follow && !ends_challenge
     }
 
@@ -24,7 +23,7 @@ impl Context {
         // An open instance is still the present for a user who steps through it.
         let is_open = selected.is_some_and(|known| known.phase != Phase::Executed);
         if !(is_open && self.stands_still()) {
-            self.select_newest();
+            self.selection.select_newest(&self.view);
         }
     }
 
@@ -34,12 +33,7 @@ impl Context {
         if is_open {
             self.selection.select_for_answer(self.selection.instance);
         } else if self.selection.end_answer() && !self.stands_still() {
-            self.select_newest();
+            self.selection.select_newest(&self.view);
         }
-    }
-
-    pub(super) fn select_newest(&mut self) {
-        self.selection.instance =
-            self.view.log.iter().rev().find_map(|entry| proposed_instance(entry));
     }
 }

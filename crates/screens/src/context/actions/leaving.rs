@@ -4,6 +4,7 @@
 use crate::context::{Context, Severity, ShownCluster, faults};
 use crate::effect::UiEffect;
 use epaxos_core::observe::count::counted;
+use epaxos_core::observe::links::Delay;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::{ReplicaView, View};
 use epaxos_core::script::grammar::ScriptCommand;
@@ -22,17 +23,10 @@ impl Context {
             && tree.iter().any(|(_, branch)| !branch.is_empty())
     }
 
-    /// Describes the branches or bookmarks that the user expects to be saved, but that would be lost.
-    fn unsaved_work(&self) -> Option<String> {
-        let is_expected = self.settings.saves_runs && !self.settings.has_lessons;
-        (self.timeline.has_work() && is_expected && !self.is_run_saved())
-            .then(|| "branches and bookmarks of this run are not saved; export them".to_owned())
-    }
-
     /// Whether this is a cluster of the monitor that the user has done nothing with.
     pub(crate) fn is_untouched(&self) -> bool {
         self.check_reset().is_ok()
-            && self.timeline.replay.is_none()
+            && self.showing().is_live()
             && !self.timeline.has_work()
             && self.requests.is_idle()
             && self.view.log.is_empty()
@@ -89,18 +83,18 @@ impl Context {
         self.leave_or_ask(Some(question).filter(|_| !self.feedback.asked_to_leave));
     }
 
-    /// Returns whether the monitor has just offered to restore the cluster.
-    pub(crate) fn offers_to_restore(&self) -> bool {
-        self.feedback.asked_to_leave && self.legacy().is_some()
-    }
-
     /// Ends the pause and the faults of the live cluster, restarts its crashed replicas, and quits.
     pub(crate) fn restore_and_leave(&mut self) {
         let live = self.timeline.live_view(&self.view);
-        let lines = ["unbreak", "release", "heal", "delay 0", "run"].into_iter();
-        let commands = lines.filter_map(|line| ScriptCommand::parse(line).ok().flatten());
+        let commands = [
+            ScriptCommand::Unbreak { terms: Vec::new() },
+            ScriptCommand::Release { which: Vec::new() },
+            ScriptCommand::Heal { from: None, to: None },
+            ScriptCommand::Delay { delay: Delay::default(), on: Vec::new() },
+            ScriptCommand::Run,
+        ];
         let restarts = crashed(live).iter().map(|replica| ScriptCommand::Restart { replica });
-        for command in commands.chain(restarts).collect::<Vec<_>>() {
+        for command in commands.into_iter().chain(restarts) {
             self.request(command);
         }
         self.feedback.effects.push(UiEffect::Quit);
@@ -118,8 +112,11 @@ impl Context {
     fn leave_or_ask(&mut self, otherwise: Option<String>) {
         let offer =
             |it| format!("{it}; quit again to leave it so, or Ctrl-R to restore it and leave");
-        let warning = || self.unsaved_work().map(|it| format!("{it}, or quit again to leave"));
-        let question = self.legacy().map(offer).or_else(warning);
+        let is_expected = self.settings.saves_runs && !self.settings.has_lessons;
+        let loses_work = self.timeline.has_work() && is_expected && !self.is_run_saved();
+        let warning =
+            "branches and bookmarks of this run are not saved; export them, or quit again to leave";
+        let question = self.legacy().map(offer).or_else(|| loses_work.then(|| warning.to_owned()));
         match question.filter(|_| !self.feedback.asked_to_leave).or(otherwise) {
             Some(question) => {
                 self.feedback.asked_to_leave = true;

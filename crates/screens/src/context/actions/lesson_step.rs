@@ -1,6 +1,6 @@
 //! Plays the step of a lesson with the controls of the player.
 
-use crate::context::lesson_step::{Quiz, StepFilm};
+use crate::context::lesson_step::StepFilm;
 use crate::context::{Context, Navigation};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::timeline::tree::BranchId;
@@ -26,11 +26,6 @@ impl Context {
 
     pub(crate) fn is_film_playing(&self) -> bool {
         self.playback.on && self.is_within_film()
-    }
-
-    /// Returns what the lesson still asks. On the user's own branch, the panes hide nothing.
-    pub(crate) fn quiz(&self) -> Quiz {
-        if self.timeline.is_in_lesson() { self.timeline.quiz } else { Quiz::Over }
     }
 
     /// Plays a step that the user has just reached.
@@ -90,12 +85,5 @@ impl Context {
             self.selection.instance = subject.or(self.selection.instance);
         }
         self.navigate(Navigation::LastStep);
-    }
-
-    pub(crate) fn sync_film(&mut self) {
-        let (_, at) = self.timeline.position();
-        if let Some(film) = &mut self.timeline.film {
-            film.follow(at);
-        }
     }
 }

@@ -5,39 +5,27 @@ use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::stepping::{next_to_wake, steppable};
+use epaxos_core::script::stepping::steppable;
 use epaxos_core::script::words::StepCount;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 
 impl Context {
-    /// Returns what the key for a step triggers.
+    /// Returns what the key for a step triggers: the oldest message, or else a timer. `step` skips delayed
+    /// messages, but between distant sites all are.
     pub(crate) fn next_input(&self) -> Option<PendingInput> {
-        let message = self.next_message().map(|flight| PendingInput::Deliver(flight.envelope.id));
-        message.or_else(|| self.next_timer().map(PendingInput::Wake))
-    }
-
-    /// Returns the message that the key for a step delivers: the oldest one. `step` skips delayed ones, but
-    /// between distant sites all are.
-    fn next_message(&self) -> Option<&Flight> {
-        steppable(&self.view).next().or_else(|| self.next_delayed())
+        match steppable(&self.view).next().or_else(|| self.next_delayed()) {
+            Some(flight) => Some(PendingInput::Deliver(flight.envelope.id)),
+            None => self.waits().next_timer().map(PendingInput::Wake),
+        }
     }
 
     /// Returns the oldest delayed message, if a step may deliver it early.
     fn next_delayed(&self) -> Option<&Flight> {
-        if !self.view.conditions.paused || self.change_starts_branch() {
+        if !self.view.conditions.paused || self.timeline.change_starts_branch() {
             return None;
         }
         self.view.in_flight.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))))
-    }
-
-    /// Returns the replica whose timer a step fires. In scripts, challenges and other processes, only
-    /// `wake` does that.
-    pub(crate) fn next_timer(&self) -> Option<ReplicaId> {
-        let fires = self.shows_waits()
-            && self.shows_own_replicas()
-            && self.view.in_flight.iter().all(|flight| flight.held == Some(HeldBy::Rule));
-        if fires { next_to_wake(&self.view) } else { None }
     }
 
     /// Triggers the [next input](Self::next_input).
@@ -53,11 +41,11 @@ impl Context {
 
     /// Delivers up to `count` messages, or fires one timer if none is left.
     pub(super) fn take_steps(&mut self, count: u32) {
-        let is_live = self.timeline.replay.is_none();
+        let is_live = self.showing().is_live();
         let is_current = !is_live || self.requests.is_idle();
         if is_current
             && self.stands_still()
-            && let Some(replica) = self.next_timer()
+            && let Some(replica) = self.waits().next_timer()
         {
             return self.fire_timer(replica);
         }
@@ -71,10 +59,10 @@ impl Context {
     /// Makes up for a step that has found no message, because the cluster was ahead of the screen. Returns
     /// whether a timer was left.
     pub(super) fn retry_step(&mut self, request: u64) -> bool {
-        if self.timeline.replay.is_some() || !self.stands_still() {
+        if !self.showing().is_live() || !self.stands_still() {
             return false;
         }
-        let Some(replica) = self.next_timer() else { return false };
+        let Some(replica) = self.waits().next_timer() else { return false };
         if request < self.requests.last_wake {
             // An earlier step has fired this timer, and its messages will be there.
             self.take_steps(1);

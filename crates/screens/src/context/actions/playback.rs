@@ -32,16 +32,10 @@ impl Context {
     /// Shows the rate.
     pub(super) fn report_rate(&mut self) {
         let label = if self.playback.on { "playing at" } else { "playback rate:" };
-        self.notify(format!("{label} {}", self.rate_names()[0]), Severity::Plain);
-    }
-
-    /// Returns the rate in a long and a short form. A lesson has its own pace, which the rate multiplies.
-    pub(crate) fn rate_names(&self) -> [String; 2] {
-        if self.timeline.is_in_lesson() {
-            let factor = self.playback.factor();
-            return [format!("{factor}x speed"), format!("{factor}x")];
-        }
-        [self.playback.rate().to_owned(), format!("{}/s", self.playback.steps_per_second())]
+        self.notify(
+            format!("{label} {}", self.playback.rate_names(self.showing())[0]),
+            Severity::Plain,
+        );
     }
 
     /// Takes the next step if it is due.

@@ -8,7 +8,6 @@ use crate::rates::RateChange;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::stepping::steppable;
-use epaxos_core::timeline::tree::BranchId;
 
 /// What follows the displayed position.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,7 +26,7 @@ impl Context {
         // After a page back, the lesson's run has the steps of the later pages.
         if self.has_next_step() && !self.timeline.is_after_lesson_step() {
             Ahead::RecordedSteps
-        } else if self.change_starts_branch() {
+        } else if self.timeline.change_starts_branch() {
             Ahead::Nothing
         } else if self.challenge_in_force().is_some() {
             Ahead::Deliveries
@@ -60,15 +59,15 @@ impl Context {
             _ if self.playback.on => self.playback.on = false,
             _ if self.film().is_some() => self.play_film(),
             Ahead::RecordedSteps | Ahead::Deliveries => self.start_playback(),
-            Ahead::Time if self.is_paused() => self.submit(ScriptCommand::Run),
+            // In a script, a branch stands still between any two commands.
+            Ahead::Time
+                if self.view.conditions.paused || self.has_real_time() && self.stands_still() =>
+            {
+                self.submit(ScriptCommand::Run);
+            }
             Ahead::Time => self.submit(ScriptCommand::Pause),
-            Ahead::Nothing => self.report_end(),
+            Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
         }
-    }
-
-    /// In a script, a branch stands still between any two commands.
-    fn is_paused(&self) -> bool {
-        if self.has_real_time() { self.stands_still() } else { self.view.conditions.paused }
     }
 
     /// Executes `play`. In a script, it pauses the cluster and delivers one message at a time.
@@ -86,7 +85,7 @@ impl Context {
         match self.ahead() {
             Ahead::RecordedSteps => true,
             Ahead::Nothing => false,
-            _ if self.next_timer().is_some() => true,
+            _ if self.waits().next_timer().is_some() => true,
             _ if self.view.conditions.paused => self.view.in_flight.held().next().is_some(),
             _ => self.pauses_for_step(),
         }
@@ -96,8 +95,8 @@ impl Context {
     fn pauses_for_step(&self) -> bool {
         self.has_real_time()
             && !self.view.conditions.paused
-            && self.shows_own_replicas()
-            && (steppable(&self.view).next().is_some() || self.next_timer().is_some())
+            && self.waits().is_own
+            && (steppable(&self.view).next().is_some() || self.waits().next_timer().is_some())
     }
 
     /// Shows the next step, and stays there.
@@ -105,7 +104,7 @@ impl Context {
         self.playback.on = false;
         match self.ahead() {
             Ahead::RecordedSteps => self.skip_steps(1),
-            Ahead::Nothing => self.report_end(),
+            Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
             Ahead::Time | Ahead::Deliveries => {
                 if self.pauses_for_step() {
                     self.submit(ScriptCommand::Pause);
@@ -125,28 +124,13 @@ impl Context {
         self.go_to_and_report(branch, at.saturating_add(count));
         let is_open_end =
             self.has_real_time() && matches!(self.ahead(), Ahead::Time | Ahead::Deliveries);
-        self.playback.reached_end = (self.timeline.replay.is_none() || is_open_end).then_some(true);
-    }
-
-    /// Says why nothing follows.
-    pub(super) fn report_end(&mut self) {
-        let message = if self.challenge.is_some() {
-            "this is the end of the solution"
-        } else if self.timeline.position().0 != BranchId::MAIN {
-            "the lesson waits here; branch continues its run in the simulator"
-        } else if self.timeline.is_live() {
-            "this is the last recorded step; goto now shows the live cluster"
-        } else {
-            "this is the end of the recording; branch continues it in the simulator"
-        };
-        self.notify(message, Severity::Plain);
+        self.playback.reached_end = (self.showing().is_live() || is_open_end).then_some(true);
     }
 
     /// Whether the speed is the time of a message, and not a rate of steps.
     pub(crate) fn is_speed_of_cluster(&self) -> bool {
         let conditions = &self.view.conditions;
-        let only_steps =
-            self.timeline.replay.is_some() || conditions.paused && conditions.slow.is_off();
+        let only_steps = !self.showing().is_live() || conditions.paused && conditions.slow.is_off();
         self.can_pass_time() && !self.playback.on && (self.has_real_time() || !only_steps)
     }
 

@@ -8,21 +8,9 @@ use epaxos_core::explain::explain;
 use epaxos_core::explain::question::{About, Question};
 
 impl Context {
-    fn question_subject(&self) -> SelectedSubject {
-        let flight = self.selection.flight(&self.view);
-        let entry = self.selection.entry(&self.view);
-        let message = entry.and_then(|entry| entry.step.input.message());
-        SelectedSubject {
-            instance: self.selection.instance,
-            observer: self.selection.observer,
-            message: flight.map(|flight| flight.envelope.id).or(message.map(|own| own.id)),
-            entry: entry.map(|entry| entry.id),
-        }
-    }
-
     /// Resets the questions if another item is selected.
     pub fn sync_questions(&mut self) {
-        let subject = Some(self.question_subject());
+        let subject = Some(SelectedSubject::of(&self.selection, &self.view));
         let is_open = self.questions.is_open;
         let keeps_typed = is_open && self.questions.typed.is_some();
         if self.questions.subject != subject && !keeps_typed {
@@ -34,7 +22,7 @@ impl Context {
 
     /// Returns the available questions: the typed one first, then the suggested ones.
     pub fn suggested_questions(&self) -> Vec<Question> {
-        let subject = self.question_subject();
+        let subject = SelectedSubject::of(&self.selection, &self.view);
         let message = subject.message.map(About::Message);
         let entry = subject.entry.map(About::Entry);
         let about = |about| Question { about, observer: None };

@@ -41,20 +41,25 @@ impl Context {
         }
         self.mark_step_start(&command);
         self.subject.awaits_proposal |= Submission::of(&command).is_some();
-        let live = self.timeline.replay.as_ref().and_then(|replay| replay.live());
         let ends_live_load =
             matches!(command, ScriptCommand::Load { rate: Some(LoadWord::Off), .. })
                 && self.view.load.is_none()
-                && live.is_some_and(|(live, _)| live.load.is_some());
+                && self.timeline.live_view(&self.view).load.is_some();
         if ends_live_load {
             self.notify("the load of the live cluster is off", Severity::Plain);
-        } else if self.timeline.replay.is_some() {
-            return self.execute_on_branch(&command);
+        } else if !self.showing().is_live() {
+            let result = self.execute_on_branch(&command);
+            return self.notify_error(result);
         }
         if let ScriptCommand::Clock { replica, time } = command {
             self.timers.set_forward(replica, Time::default() + time);
         }
-        self.supersede_until(&command);
+        match command {
+            ScriptCommand::Run => self.end_until(),
+            // The command itself removes the breakpoint of `until`.
+            ScriptCommand::Unbreak { .. } => self.jobs.until = None,
+            _ => {}
+        }
         self.request(command);
     }
 
@@ -88,7 +93,7 @@ impl Context {
             return;
         }
         // The past and the branches have replicas of their own.
-        match self.timeline.replay.is_none().then(|| outage.message(&self.view)) {
+        match self.showing().is_live().then(|| outage.message(&self.view)) {
             Some(Ok(over)) => return self.notify(over, Severity::Good),
             Some(Err(error)) if error != outage.shown => {
                 self.notify(error.clone(), Severity::Bad);
@@ -105,7 +110,7 @@ impl Context {
             self.requests.proposals.on_step(step, executing);
         }
         match report {
-            Report::Event(event) if self.timeline.replay.is_some() => self.record_event(event),
+            Report::Event(event) if !self.showing().is_live() => self.record_event(event),
             Report::Event(event) => {
                 self.follow_event(&event);
                 let last_hit = self.view.breakpoint_hit.clone();

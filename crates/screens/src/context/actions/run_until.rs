@@ -1,13 +1,11 @@
 //! The command `until`: runs the live cluster or a branch until it reaches a goal.
 
-use crate::context::actions::schedule_search::already_met_message;
-use crate::context::checks::Checks;
+use crate::context::actions::schedule_search::already_met;
 use crate::context::jobs::BranchAdvance;
 use crate::context::run_until::RunUntil;
 use crate::context::{Context, Severity};
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::network::HeldBy;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::{BreakpointTerm, StepCount};
 use epaxos_core::timeline::goal::Goal;
@@ -16,11 +14,11 @@ impl Context {
     /// Executes `until`.
     pub(crate) fn execute_until(&mut self, goal: Goal) -> Result<(), String> {
         self.check_no_challenge()?;
-        if let Some(at) = self.already_met_at(&goal) {
-            self.notify(already_met_message(&goal, at, self.view.log.len()), Severity::Plain);
+        if let Some(message) = already_met(&goal, &self.view, &self.checks) {
+            self.notify(message, Severity::Plain);
             return Ok(());
         }
-        if self.timeline.replay.is_some() {
+        if !self.showing().is_live() {
             self.subject.is_held = false;
             self.continue_advance(BranchAdvance {
                 title: format!("until {goal}"),
@@ -77,30 +75,11 @@ impl Context {
         }
     }
 
-    /// Ends the run if this command, which is about to be sent, replaces it.
-    pub(super) fn supersede_until(&mut self, command: &ScriptCommand) {
-        match command {
-            ScriptCommand::Run => self.end_until(),
-            // The command itself removes the breakpoint.
-            ScriptCommand::Unbreak { .. } => {
-                self.jobs.until = None;
-            }
-            _ => {}
-        }
-    }
-
-    /// Returns the state of the live cluster, also while a replay is shown. None for a recording.
-    fn live(&self) -> Option<(&View, &Checks)> {
-        match &self.timeline.replay {
-            None => Some((&self.view, &self.checks)),
-            Some(replay) => replay.live(),
-        }
-    }
-
     /// Checks the new log entries of the live cluster for the goal.
     pub(super) fn check_until(&mut self) {
         let Some(until) = self.jobs.until.clone() else { return };
-        let Some((view, checks)) = self.live() else { return };
+        let view = self.timeline.live_view(&self.view);
+        let checks = self.timeline.live_checks(&self.checks);
         if view.breakpoint_hit != until.last_hit {
             return self.end_until();
         }
@@ -160,7 +139,7 @@ impl Context {
     /// or command is pending, and the last tick found the same.
     pub(super) fn check_until_idle(&mut self) {
         let Some(until) = &self.jobs.until else { return };
-        let Some((view, _)) = self.live() else { return };
+        let view = self.timeline.live_view(&self.view);
         let held_by_rule = |held: Option<HeldBy>| held == Some(HeldBy::Rule);
         let can_move = view.in_flight.iter().any(|flight| !held_by_rule(flight.held))
             || view.replicas.iter().any(|replica| replica.up && replica.timer.is_some());

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use crate::context::checks::Checks;
 use crate::context::schedule_search::ActiveSearch;
 use crate::context::{Context, Severity};
 use crate::effect::UiEffect;
 use crate::timeline_command::TimelineCommand;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
+use epaxos_core::observe::view::View;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_protocol::rules::removed::RemovedRule;
@@ -26,11 +28,12 @@ impl Context {
         }
         let from = self.timeline.position();
         let (branch, at) = from;
-        if let (None, Some(ended)) = (&self.timeline.replay, self.timeline.run_tree.main().ended) {
+        let live = self.showing().is_live();
+        if live && let Some(ended) = self.timeline.run_tree.main().ended {
             return Err(format!("a search cannot start here: {ended}"));
         }
-        if let Some(at) = self.already_met_at(&goal) {
-            self.notify(already_met_message(&goal, at, self.view.log.len()), Severity::Plain);
+        if let Some(message) = already_met(&goal, &self.view, &self.checks) {
+            self.notify(message, Severity::Plain);
             return Ok(());
         }
         if self.seek_first(branch, at, &TimelineCommand::Find(goal.clone())) {
@@ -38,21 +41,9 @@ impl Context {
         }
         let as_text = as_text(&goal);
         self.notify(with_advice(format!("searching for {goal}{as_text}"), &goal), Severity::Plain);
-        let live = self.timeline.replay.is_none();
         self.jobs.search = Some(ActiveSearch { goal, from, live, cancelled: Arc::default() });
         self.feedback.effects.push(UiEffect::Find);
         Ok(())
-    }
-
-    /// Returns the entry that reached the goal, if the displayed run has already reached it.
-    pub(super) fn already_met_at(&self, goal: &Goal) -> Option<u64> {
-        let violation = self.checks.violations().first();
-        let violation = violation.map(|violation| violation.at.saturating_sub(1));
-        match (goal.violation, violation) {
-            (true, None) => None,
-            (true, violation) if goal.is_violation() => violation,
-            _ => goal.already(&self.view),
-        }
     }
 
     /// Creates the search, to run it outside the screen.
@@ -102,7 +93,7 @@ impl Context {
     /// Creates a branch with the result, and shows it unless that would disturb the user.
     fn show_search_result(&mut self, outcome: SearchOutcome, is_user_busy: bool) {
         let Some(search) = self.jobs.search.take() else { return };
-        let is_live = self.timeline.replay.is_none();
+        let is_live = self.showing().is_live();
         let moved = self.timeline.position() != search.from || is_live != search.live;
         let disturbs = is_user_busy || moved;
         let ActiveSearch { goal, from: (from, at), .. } = search;
@@ -136,12 +127,18 @@ impl Context {
     }
 }
 
-/// Returns the message for a goal that the run has already reached.
-pub(super) fn already_met_message(goal: &Goal, at: u64, len: u64) -> String {
+/// Returns a message if a run has already reached a goal.
+pub(super) fn already_met(goal: &Goal, view: &View, checks: &Checks) -> Option<String> {
+    let at = match checks.violations().first() {
+        None if goal.violation => return None,
+        Some(violation) if goal.is_violation() => violation.at.saturating_sub(1),
+        _ => goal.already(view)?,
+    };
     // Only a goal about events can be reached again. An instance never returns to an earlier phase.
-    let advice = goal.is_breakpoint();
-    let advice = advice.then(|| format!("; to search from here, add since=#{len}"));
-    format!("{goal}: already true at #{at}{}", advice.unwrap_or_default())
+    let advice = goal
+        .is_breakpoint()
+        .then(|| format!("; to search from here, add since=#{}", view.log.len()));
+    Some(format!("{goal}: already true at #{at}{}", advice.unwrap_or_default()))
 }
 
 /// Explains which words of the goal are searched as text, because they have no other meaning.

@@ -9,48 +9,39 @@ use epaxos_protocol::command::{Command, Payload};
 use epaxos_protocol::id::InstanceId;
 
 impl Context {
-    /// Returns the story of the selected instance. `None` while the user steps, since each step
-    /// then has a sentence of its own.
-    pub(crate) fn story(&self) -> Option<&Story> {
-        self.subject.story.as_ref()
-    }
-
     /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load,
     /// through other clients, or by timers. A branch always has it, since the user has asked what would happen.
     pub(crate) fn running_story(&self) -> Option<&Story> {
         let has_clients = self.view.load.is_some() || self.is_elsewhere() && self.subject.is_picked;
-        self.story().filter(|_| {
+        self.subject.story().filter(|_| {
             has_clients
-                || self.timeline.replay.is_some()
+                || !self.showing().is_live()
                 || !self.view.conditions.slow.is_off()
-                || self.next_actor().is_some()
+                || self.waits().next_actor().is_some()
         })
-    }
-
-    /// Returns the sentences of the story, each with whether it gives a reason. An obstacle comes last.
-    pub(crate) fn story_lines(&self) -> Vec<(&str, bool)> {
-        let told = self.story().into_iter().flat_map(|story| &story.lines);
-        let obstacle = self.subject.obstacle.as_deref().map(|text| (text, true));
-        told.map(|line| (line.text.as_str(), line.is_reason)).chain(obstacle).collect()
     }
 
     /// Returns the commands whose conflict with a batch gives it its name, as in the story: those of the
     /// rival for the selected instance, and those of the selected instance for all others.
     pub(crate) fn counterpart(&self, id: InstanceId) -> Option<&Payload> {
         let selected = self.selection.instance?;
-        self.view.payload(if id == selected { self.story()?.rival? } else { selected })
+        self.view.payload(if id == selected { self.subject.story()?.rival? } else { selected })
     }
 
     /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
     pub(super) fn follow_proposal(&mut self, id: InstanceId, commands: &[Command]) {
         // A branch has no other clients than the user and the load.
-        let is_own = |command: &Command| match self.timeline.replay {
-            Some(_) => !is_of_load(&command.request),
-            None => self.requests.proposals.is_latest(command),
+        let is_own = |command: &Command| {
+            if self.showing().is_live() {
+                self.requests.proposals.is_latest(command)
+            } else {
+                !is_of_load(&command.request)
+            }
         };
         let is_typed =
             commands.iter().any(is_own) && std::mem::take(&mut self.subject.awaits_proposal);
-        let is_next = if self.may_change_subject() {
+        let is_kept = self.demo.as_ref().is_some_and(Demo::tells_recovery);
+        let is_next = if self.selection.follow && !is_kept {
             is_typed || self.clock.is_none() || self.is_stepping()
         } else {
             self.selection.instance.is_none()
@@ -61,10 +52,6 @@ impl Context {
         }
     }
 
-    fn may_change_subject(&self) -> bool {
-        self.selection.follow && !self.demo.as_ref().is_some_and(Demo::tells_recovery)
-    }
-
     /// Continues the story, and begins the next one when it is due.
     pub(crate) fn sync_subject(&mut self) {
         if self.is_stepping() {
@@ -73,7 +60,8 @@ impl Context {
         let now = self.picture_clock().unwrap_or_default();
         self.subject.is_picked &= self.selection.follow || self.is_elsewhere();
         let mut has_changed = self.subject.tell(&self.view, self.selection.instance, now);
-        if self.may_change_subject()
+        if self.selection.follow
+            && !self.demo.as_ref().is_some_and(Demo::tells_recovery)
             && self.clock.is_some()
             && !self.stands_still()
             && let Some(next) = self.subject.successor(&self.view, now)

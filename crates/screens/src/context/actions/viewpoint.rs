@@ -15,7 +15,7 @@ pub struct Viewpoint {
 
 impl Context {
     pub(crate) fn viewpoint(&self) -> Viewpoint {
-        let position = self.timeline.replay.as_ref().map(|_| self.timeline.position());
+        let position = (!self.showing().is_live()).then(|| self.timeline.position());
         Viewpoint { position, selection: self.selection.clone(), runs: !self.stands_still() }
     }
 
@@ -32,11 +32,5 @@ impl Context {
         }
         self.feedback.message = None;
         self.selection = selection;
-    }
-
-    /// Whether a command for the cluster would start a branch here.
-    pub(crate) fn change_starts_branch(&self) -> bool {
-        let replay = self.timeline.replay.as_ref();
-        replay.is_some_and(|it| self.is_protected(it.branch) || !self.timeline.is_at_end())
     }
 }

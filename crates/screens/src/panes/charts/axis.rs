@@ -9,6 +9,7 @@ use ratatui::text::Line;
 
 use crate::area::split;
 use crate::context::Context;
+use crate::context::showing::Showing;
 use crate::draw::draw_lines;
 use crate::draw::offers::columns;
 use crate::panes::charts::marks::{self, LabelRow, Placed};
@@ -115,10 +116,10 @@ impl<'a> TimeAxis<'a> {
         let step = steps.find(|step| step * self.each >= TIME_COLUMNS).unwrap_or(10);
         let round = self.span.clone().filter(|second| second.is_multiple_of(step.into()));
         let round = round.map(|second| (second, format!("{second}s")));
-        let state = match cx.timeline.replay {
+        let state = match cx.showing() {
             _ if self.present < cx.view.series.present().as_secs() => "idle",
-            Some(_) => "here",
-            None => "now",
+            Showing::Live | Showing::Demo => "now",
+            _ => "here",
         };
         let present = [format!("{}s {state}", self.present), state.to_owned()];
         for (second, label) in present.map(|label| (self.present, label)).into_iter().chain(round) {

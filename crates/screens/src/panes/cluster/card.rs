@@ -86,7 +86,7 @@ impl Card<'_> {
         let view = &self.cx.view;
         // In a lesson, a box shows what has just changed.
         let selected =
-            if self.cx.timeline.is_in_lesson() { None } else { self.cx.selection.instance };
+            if self.cx.showing().is_lesson() { None } else { self.cx.selection.instance };
         let usual = || self.attempts.featured(view, self.id, selected);
         let Some(story) = self.cx.running_story() else { return usual() };
         let leads = |id: &InstanceId| self.attempts.of(view, self.id, *id).is_some();
@@ -142,7 +142,7 @@ impl Card<'_> {
         };
         let mut line = Line::from(vec![Span::styled(name, style), vote(false)]);
         line.extend(round.replies.iter().map(|(_, differs)| vote(*differs)));
-        if self.cx.quiz() == Quiz::Open {
+        if self.cx.showing().quiz() == Quiz::Open {
             return line;
         }
         line.push_span(Span::styled("□".repeat(needed.saturating_sub(count)), theme.text()));
@@ -157,18 +157,18 @@ impl Card<'_> {
         reason = "the share is at most 1"
     )]
     fn timer(&self, columns: usize) -> Option<Line<'static>> {
-        let (timer, left, share) = self.cx.timer_of(self.id)?;
+        let (timer, left, share) = self.cx.waits().timer_of(self.id)?;
         // The clocks of a lesson stand still, and a timer would tell what comes next.
         // A challenge shows only those that the user may fire.
         let challenge = self.cx.challenge_in_force();
         let is_barred =
             challenge.is_some_and(|active| !active.is_possible(&format!("wake {}", self.id)));
-        if self.cx.timeline.is_in_lesson() || is_barred {
+        if self.cx.showing().is_lesson() || is_barred {
             return None;
         }
         // Under a load, a timer runs at every moment. It matters only to a subject that has lost its leader.
         let view = &self.cx.view;
-        let story = self.cx.story();
+        let story = self.cx.subject.story();
         let is_awaited =
             |id: InstanceId| id == timer.instance && !view.replica(id.replica).is_available();
         if view.load.is_some() && story.is_some_and(|story| !is_awaited(story.id)) {

@@ -123,7 +123,7 @@ impl MovingMessages {
         for flight in cx.view.in_flight.held().take(WAYS_MAX).filter(|it| is_queued(it)) {
             let marker = Marker::new(&flight.envelope, flight.entry);
             let before = queues.entry(marker.link).or_default();
-            let gate = if cx.timeline.is_in_lesson() { LESSON_GATE } else { GATE };
+            let gate = if cx.showing().is_lesson() { LESSON_GATE } else { GATE };
             let place = (gate - QUEUE_STEP * f64::from(*before)).max(gate - GATE + QUEUE_END)
                 * length(marker.link);
             *before += 1;

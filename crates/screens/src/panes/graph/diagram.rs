@@ -52,7 +52,7 @@ impl GraphDiagram {
             observer: cx.selection.observer,
             executor: cx.selection.order_observer(),
             selected: cx.selection.instance,
-            rival: cx.story().and_then(|story| story.rival),
+            rival: cx.subject.story().and_then(|story| story.rival),
             follows: cx.selection.follow,
             zoom: cx.neighbourhood.depth(),
             ring: self.ring,

@@ -286,7 +286,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
     }
     page.question = start..page.lines.len().max(start);
     let (advice, on) = match active.question() {
-        _ if !cx.timeline.is_in_lesson() => {
+        _ if !cx.showing().is_lesson() => {
             let advice = format!("You are on your own branch, {}.", cx.timeline.branch().name);
             (advice, Some(offer(cx, UiCommand::NextPart, "back to the lesson")))
         }
@@ -296,7 +296,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
         Some((_, None)) => (how_to_answer(cx).to_owned(), None),
         _ => (String::new(), Some(offer(cx, UiCommand::NextPart, "continue"))),
     };
-    let has_previous = active.page > 0 && cx.timeline.is_in_lesson();
+    let has_previous = active.page > 0 && cx.showing().is_lesson();
     let back = has_previous.then(|| offer(cx, UiCommand::PreviousPart, "back"));
     let own: Vec<Offer> = on.into_iter().chain(back).collect();
     let sentence = format!("{advice}  {}", offers::joined(&own));

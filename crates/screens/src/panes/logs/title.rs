@@ -53,7 +53,7 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &C
 fn may_claim_order(cx: &Context) -> bool {
     cx.checks.status(Property::Order) != PropertyStatus::Broken
         && RemovedRule::of(cx.view.config.options.rules).is_none()
-        && cx.quiz() == Quiz::Over
+        && cx.showing().quiz() == Quiz::Over
 }
 
 /// Returns the first problem that explains why a log is behind, or what else is unusual about the logs.

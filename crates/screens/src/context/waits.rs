@@ -2,31 +2,57 @@
 
 use std::time::Duration;
 
-use crate::context::{Context, reach};
+use crate::context::reach;
+use crate::context::timers::Timers;
 use crate::text;
 use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::slow_motion::SlowMotion;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::stepping::next_to_wake;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
-impl Context {
+/// The timers and the slow messages of the displayed cluster.
+#[derive(Clone, Copy)]
+pub(crate) struct Waits<'a> {
+    pub(super) view: &'a View,
+    pub(super) timers: &'a Timers,
+    /// Whether the replicas run in this process.
+    pub(super) is_own: bool,
+    /// Whether the screen counts down.
+    pub(super) is_shown: bool,
+    pub(super) is_running: bool,
+}
+
+impl Waits<'_> {
+    /// Returns the present speed of the clocks. Only the monitor's own leave out idle time.
+    pub(crate) fn speed(&self) -> SlowMotion {
+        if self.is_own { self.view.pace() } else { self.view.conditions.slow }
+    }
+
+    /// Returns the replica whose timer a step fires. In scripts, challenges and other processes, only
+    /// `wake` does that.
+    pub(crate) fn next_timer(&self) -> Option<ReplicaId> {
+        let fires = self.is_shown
+            && self.is_own
+            && self.view.in_flight.iter().all(|flight| flight.held == Some(HeldBy::Rule));
+        if fires { next_to_wake(self.view) } else { None }
+    }
+
     /// Returns the next timer of a replica, the real time until it fires, and which share of its time that
     /// is. The long timers run out after the messages have arrived, and so without slow motion.
     pub(crate) fn timer_of(&self, id: ReplicaId) -> Option<(Timer, Duration, f64)> {
         let (timer, left, share) = self.timers.of(id)?;
         let runs_out_idle = matches!(timer.kind, TimerKind::Recover | TimerKind::Change)
-            && self.shows_own_replicas()
+            && self.is_own
             && self.view.load.is_none();
-        Some((
-            timer,
-            if runs_out_idle { left } else { self.clock_speed().in_real_time(left) },
-            share,
-        ))
+        Some((timer, if runs_out_idle { left } else { self.speed().in_real_time(left) }, share))
     }
 
     /// Returns the next timer of a replica with the real time that is left, if the cluster waits for it.
     /// Timers also run while messages travel, but those usually end them.
     pub(crate) fn countdown(&self, id: ReplicaId) -> Option<(Timer, Duration)> {
-        if !self.shows_waits() {
+        if !self.is_shown {
             return None;
         }
         let (timer, left, _) = self.timer_of(id)?;
@@ -42,7 +68,7 @@ impl Context {
 
     /// Returns the replica that ends the present wait of a running cluster, and the real time until then.
     pub(crate) fn next_actor(&self) -> Option<(ReplicaId, Duration)> {
-        if self.stands_still() || !self.shows_waits() {
+        if !self.is_running || !self.is_shown {
             return None;
         }
         let timers = self.view.ids().filter_map(|id| Some((id, self.countdown(id)?.1)));
@@ -56,7 +82,7 @@ impl Context {
         let instance = timer.instance;
         let time = text::seconds_left(left);
         let sentence = match timer.kind {
-            TimerKind::Recover if !reach::with_majority(&self.view).contains(id) => {
+            TimerKind::Recover if !reach::with_majority(self.view).contains(id) => {
                 format!("{id} tries a recovery in {time}, but reaches no majority.")
             }
             TimerKind::Recover if self.has_lost_leader(timer) => format!(
@@ -73,11 +99,6 @@ impl Context {
             TimerKind::Change => format!("{id} continues the membership change in {time}."),
         };
         Some(((timer.kind != TimerKind::Change).then_some(instance), sentence))
-    }
-
-    /// In a lesson or a challenge, a countdown would give the answer away.
-    pub(super) fn shows_waits(&self) -> bool {
-        self.has_real_time() && self.can_pass_time()
     }
 
     fn has_lost_leader(&self, timer: Timer) -> bool {

@@ -1,0 +1,115 @@
+//! A position of a branch in the simulator, and the live cluster behind it.
+
+use std::time::Duration;
+
+use crate::context::checks::Checks;
+use crate::context::selection::Selection;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::free_run::FREE_RUN_MAX;
+use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
+use epaxos_core::observe::view::{BreakpointHit, View};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::script::stepping::steppable;
+use epaxos_core::script::words::{StepCount, time_word};
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::id::ReplicaId;
+
+/// A position of a branch, replayed in a simulated cluster.
+pub struct Replay {
+    /// The branch.
+    pub branch: BranchId,
+    /// How many steps of the branch precede the position.
+    pub at: u64,
+    pub(super) cluster: SimulatedCluster,
+    pub(super) session: Session,
+    /// The time of the screen up to which the branch has run. None while the user only looks at it.
+    pub(super) ran_until: Option<Duration>,
+    /// The live cluster. None for a recording.
+    pub(super) live: Option<LiveState>,
+}
+
+/// The live cluster and the selection in it, while a replay is shown.
+pub(super) struct LiveState {
+    pub(super) view: View,
+    pub(super) checks: Checks,
+    pub(super) selection: Selection,
+    /// The last breakpoint hit before the replay was shown.
+    pub(super) last_hit: Option<BreakpointHit>,
+}
+
+impl Replay {
+    /// Whether the cluster can continue without a timer.
+    pub(super) fn can_move(&self) -> bool {
+        let paused = self.cluster.view().conditions.paused;
+        let delayed = !paused && self.cluster.next_delayed().is_some();
+        delayed || steppable(self.cluster.view()).next().is_some()
+    }
+
+    /// Returns the next timer, and the time until it fires. `None` in a pause, or if a message is due first.
+    pub(super) fn next_timer(&self) -> Option<(ReplicaId, Duration)> {
+        if self.cluster.view().conditions.paused {
+            return None;
+        }
+        match self.cluster.next_due()? {
+            (time, TimedEvent::Timer(replica)) => Some((replica, time.since(self.cluster.now()))),
+            (_, TimedEvent::Message(_) | TimedEvent::Load) => None,
+        }
+    }
+
+    /// Whether a load waits for time to pass.
+    fn has_load(&self) -> bool {
+        let view = self.cluster.view();
+        view.load.is_some() && !view.conditions.paused
+    }
+
+    /// Tries a command on a copy. Returns its output if it has no effect.
+    pub(super) fn dry_run(
+        &self,
+        command: &ScriptCommand,
+        target: ReplicaId,
+    ) -> Result<Option<Vec<String>>, String> {
+        // This can take long, so the test does not execute it.
+        if let ScriptCommand::Step { count: StepCount::All } = command {
+            return Ok((!self.can_move()).then(Vec::new));
+        }
+        let mut session = Session::default();
+        session.at = target;
+        let mut cluster = self.cluster.clone();
+        let output = session.perform(&mut cluster, command)?;
+        let state = |cluster: &SimulatedCluster| {
+            let replicas = cluster.view().ids();
+            let clocks: Vec<_> = replicas.map(|id| cluster.replicas().clock(id)).collect();
+            (cluster.view().log.len(), cluster.now(), clocks, cluster.view().load)
+        };
+        let same = state(&cluster) == state(&self.cluster)
+            && cluster.view().conditions == self.cluster.view().conditions;
+        Ok(same.then_some(output))
+    }
+
+    /// Says why a run has ended without its goal.
+    pub(super) fn missed(&self, goal: &Goal) -> String {
+        let limit = humantime::format_duration(FREE_RUN_MAX);
+        if self.has_load() {
+            format!("{goal} was not reached within {limit} of the load")
+        } else if self.next_timer().is_some() {
+            format!("{goal} was not reached within {limit}; only timers still fire")
+        } else {
+            format!("{goal} was not reached, and no message is left to deliver")
+        }
+    }
+
+    /// Says how to go on if a load or a timer waits. Without real time, only `sleep` lets time pass.
+    pub(super) fn suggest_sleep(&self) -> Option<String> {
+        if self.has_load() {
+            return Some("in a branch, the load runs while time passes; try sleep 2s".to_owned());
+        }
+        let (replica, wait) = self.next_timer()?;
+        let (_, timer) = self.cluster.view().replica(replica).timer?;
+        let wait =
+            time_word(Duration::from_millis(u64::try_from(wait.as_millis()).unwrap_or(0) + 1));
+        Some(format!("{replica} waits for its timer {timer}; sleep {wait} fires it"))
+    }
+}
