@@ -250,6 +250,11 @@ impl App {
             && self.prompt.text().is_empty()
     }
 
+    /// Whether the keys of a window or of the demo may take the row of the prompt.
+    pub(crate) fn needs_no_prompt(&self) -> bool {
+        self.focused_window().is_some() || self.context.is_in_demo()
+    }
+
     /// Collects the names that complete a word at the prompt.
     pub(crate) fn known_names(&self) -> KnownNames {
         let cx = &self.context;

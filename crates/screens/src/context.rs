@@ -37,6 +37,7 @@ pub(crate) mod lesson_step;
 mod offers;
 mod outage;
 mod picture_clock;
+pub(crate) mod player;
 mod progress;
 pub(crate) mod proposals;
 pub(crate) mod reach;
@@ -67,6 +68,7 @@ use crate::context::neighbourhood::Neighbourhood;
 use crate::context::offers::DrawnOffers;
 use crate::context::picture_clock::PictureClock;
 use crate::context::playback::Playback;
+use crate::context::player::Ahead;
 use crate::context::questions::QuestionSelection;
 use crate::context::requests::PendingCommands;
 use crate::context::selection::Selection;
@@ -233,7 +235,7 @@ impl Context {
             timers: &self.timers,
             is_own: !self.showing().is_live() || !self.is_elsewhere(),
             // In a lesson or a challenge, a countdown would give the answer away.
-            is_shown: self.has_real_time() && self.can_pass_time(),
+            is_shown: self.has_real_time() && self.ahead() == Ahead::Time,
             is_running: !self.stands_still(),
         }
     }

@@ -55,11 +55,9 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
         app.context.offers.take();
     }
     player::render_controls(frame, layout.timeline, app);
-    // A window with the focus and the demo need no prompt, so their keys can take its row.
-    let has_no_prompt = app.focused_window().is_some() || app.context.is_in_demo();
     if !layout.hints.is_empty() {
         hints::render_hints(frame, layout.hints, app);
-    } else if has_no_prompt {
+    } else if app.needs_no_prompt() {
         hints::render_hints(frame, layout.prompt, app);
     }
     if let Some(overlay) = &app.overlay {

@@ -331,7 +331,10 @@ impl Screens {
     /// Whether the user holds any view.
     pub(crate) fn has_held_view(&self, cx: &Context) -> bool {
         let Panes { trace, space_time, log, .. } = &self.panes;
-        cx.is_selection_held() || !trace.list.follow || space_time.rows.is_held() || log.is_held()
+        cx.selection.is_held(cx.showing())
+            || !trace.list.follow
+            || space_time.rows.is_held()
+            || log.is_held()
     }
 
     /// Whether something moves in a pane.

@@ -141,7 +141,7 @@ impl App {
                 self.go_home();
             }
             // The key toggles, but the word must not pause.
-            Action::Key(UiCommand::Play) if cx.has_real_time() && cx.is_playing() => {
+            Action::Key(UiCommand::Play) if cx.has_real_time() && cx.player().is_playing() => {
                 cx.notify("it is playing already; pause stops it", Severity::Plain);
             }
             Action::Key(command) => self.execute_named(command, row)?,

@@ -165,7 +165,10 @@ impl App {
         if !self.context.settings.starts_clusters {
             return Err("this monitor cannot start another cluster".to_owned());
         }
-        if let Some(cost) = self.home().and_then(Context::cost_of_reset).filter(|_| !is_confirmed) {
+        let cost = self
+            .home()
+            .and_then(|cx| cost_of_reset(cx.timeline.has_work(), cx.settings.has_outputs));
+        if !is_confirmed && let Some(cost) = cost {
             self.guard.asked_to_reset = true;
             self.context.notify(format!("{cost}; reset again to go ahead"), Severity::Bad);
         } else {
@@ -246,4 +249,13 @@ impl App {
         };
         is_meant.then_some(input)
     }
+}
+
+/// Describes what a new cluster would cost the user, apart from the run.
+fn cost_of_reset(has_work: bool, has_outputs: bool) -> Option<String> {
+    let work = "discards the branches and bookmarks of this run";
+    let files = "completes the output files, which will not include the new cluster";
+    let costs = [(has_work, work), (has_outputs, files)];
+    let costs: Vec<_> = costs.into_iter().filter_map(|(is, cost)| is.then_some(cost)).collect();
+    (!costs.is_empty()).then(|| format!("reset {}", costs.join(", and ")))
 }

@@ -1,6 +1,9 @@
 //! The challenge that the user plays. Its attempt follows from the displayed position, so no way through
 //! the branches can contradict it.
 
+use crate::command::UiCommand;
+use crate::context::playback::Playback;
+use crate::context::selection::Selection;
 use crate::context::settings::MonitorSettings;
 use crate::context::timeline::Timeline;
 use crate::shell::action::Onward;
@@ -99,6 +102,38 @@ impl ActiveChallenge {
     /// Whether a move with this command is possible, such as `drop` or `wake R1`.
     pub fn is_possible(&self, words: &str) -> bool {
         self.possible.iter().any(|line| line.starts_with(words))
+    }
+
+    /// Whether the rules leave no use for a command.
+    pub fn excludes(
+        &self,
+        command: UiCommand,
+        timeline: &Timeline,
+        selection: &Selection,
+        playback: Playback,
+    ) -> bool {
+        use UiCommand::{
+            CrashOrRestart, Drop, Duplicate, PauseOrRun, Play, Round, Step, StepAll, Wake,
+        };
+        let has_next_step = !timeline.is_at_end();
+        let replica = selection.replica();
+        let is_possible = |verb: &str| self.is_possible(&format!("{verb} {replica}"));
+        match command {
+            Play | PauseOrRun if playback.on => false,
+            Step | Play | PauseOrRun if has_next_step => false,
+            StepAll if has_next_step && self.shows_solution => false,
+            Step | StepAll | Play | PauseOrRun | Round => !self.is_possible("deliver"),
+            UiCommand::Open => selection.focused.previews && self.possible.is_empty(),
+            Drop => !self.is_possible("drop"),
+            Duplicate => !self.is_possible("dup"),
+            Wake => !is_possible("wake"),
+            CrashOrRestart => !is_possible("crash") && !is_possible("restart"),
+            UiCommand::StepBack | UiCommand::Start if self.shows_own_moves() => {
+                self.shown.as_ref().map(Attempt::moves) == Ok(0)
+            }
+            UiCommand::Branch | UiCommand::WhatIf => true,
+            other => other.changes_cluster(),
+        }
     }
 
     pub fn onward(&self) -> Onward {

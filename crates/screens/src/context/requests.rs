@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, VecDeque};
 use crate::context::addressees::Addressees;
 use crate::context::answers::Source;
 use crate::context::doubts::Doubt;
+use crate::context::feedback::Severity;
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
 use crate::context::proposals::{Answered, Proposals};
+use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 
 /// The commands on their way to the live cluster.
@@ -76,6 +78,27 @@ impl PendingCommands {
         self.doubts.push_back(Doubt { request, name, instance, simulated_at });
         if self.doubts.len() > DOUBTS_MAX {
             self.doubts.pop_front();
+        }
+    }
+
+    /// Adapts the `message` about a failure to the state of the `live` replicas. Returns the new one.
+    pub(super) fn update_outage(
+        &mut self,
+        message: Option<&str>,
+        live: Option<&View>,
+    ) -> Option<(String, Severity)> {
+        self.outage.take_if(|outage| Some(outage.shown.as_str()) != message);
+        let outage = self.outage.as_mut()?;
+        match outage.message(live?) {
+            Ok(over) => {
+                self.outage = None;
+                Some((over, Severity::Good))
+            }
+            Err(error) if error == outage.shown => None,
+            Err(error) => {
+                outage.shown.clone_from(&error);
+                Some((error, Severity::Bad))
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::context::showing::Showing;
 use crate::following::Following;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::in_flight::Flight;
@@ -90,6 +91,13 @@ impl Selection {
     pub fn select(&mut self, instance: InstanceId) {
         self.instance = Some(instance);
         self.hold();
+    }
+
+    /// Whether the views of the selected instance stay behind the run.
+    pub(crate) fn is_held(&self, showing: Showing) -> bool {
+        // A challenge ends on the instance that decides it, and nothing newer can follow.
+        let ends_challenge = self.follow_suspended && showing.is_of_challenge();
+        !self.follow && !ends_challenge
     }
 
     /// Selects an instance for the program, not for the user.

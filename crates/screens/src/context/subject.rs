@@ -6,6 +6,7 @@ use std::time::Duration;
 use epaxos_core::explain::{Story, joined_ballots};
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::View;
+use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::{Path, Phase};
@@ -43,6 +44,18 @@ impl Subject {
         let told = self.story().into_iter().flat_map(|story| &story.lines);
         let obstacle = self.obstacle.as_deref().map(|text| (text, true));
         told.map(|line| (line.text.as_str(), line.is_reason)).chain(obstacle).collect()
+    }
+
+    /// Returns the commands whose conflict with a batch gives it its name, as in the story: those of the
+    /// rival for the selected instance, and those of the selected instance for all others.
+    pub fn counterpart<'a>(
+        &self,
+        id: InstanceId,
+        selected: Option<InstanceId>,
+        view: &'a View,
+    ) -> Option<&'a Payload> {
+        let selected = selected?;
+        view.payload(if id == selected { self.story()?.rival? } else { selected })
     }
 
     /// Forgets the story.

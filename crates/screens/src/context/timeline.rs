@@ -241,6 +241,22 @@ impl Timeline {
         lines.collect()
     }
 
+    /// Makes a film the present step of the lesson.
+    pub(crate) fn set_lesson_step(&mut self, branch: BranchId, film: StepFilm) {
+        self.lesson = Some((branch, film.result.view().log.len()));
+        self.film = Some(Box::new(film));
+    }
+
+    /// Ends the displayed replay, and returns the live cluster behind it. An open end of a branch is parked.
+    pub(super) fn leave_replay(&mut self, is_open_end: bool) -> Option<LiveState> {
+        let mut replay = self.replay.take()?;
+        let live = replay.live.take();
+        if is_open_end {
+            self.parked = Some(replay);
+        }
+        live
+    }
+
     /// Lets the film of a lesson follow the displayed position.
     pub(super) fn sync_film(&mut self) {
         let (_, at) = self.position();

@@ -7,7 +7,10 @@ use epaxos_protocol::id::InstanceId;
 
 /// Returns the command that the story names, and the number of further ones.
 pub fn of(id: InstanceId, payload: &Payload, cx: &Context) -> String {
-    match (namesake(payload, cx.counterpart(id)), payload.commands().len()) {
+    match (
+        namesake(payload, cx.subject.counterpart(id, cx.selection.instance, &cx.view)),
+        payload.commands().len(),
+    ) {
         (Some(command), count @ 2..) => format!("{command} +{}", count - 1),
         _ => payload.to_string(),
     }

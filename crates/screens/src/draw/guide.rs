@@ -56,7 +56,7 @@ fn way_on(cx: &Context) -> Option<Hint> {
     if next.is_some_and(|(timer, _)| timer.kind == TimerKind::Recover) {
         return Some(("why this replica? Type", "help timeout".to_owned()));
     }
-    let can_step = cx.view.conditions.paused && cx.next_input().is_some();
+    let can_step = cx.view.conditions.paused && cx.player().next_input().is_some();
     can_step.then(|| ("step with Enter, or type", "run".to_owned()))
 }
 

@@ -1,6 +1,7 @@
 //! A sentence about a fault that stops the cluster or a replica, or about a load without effect, with the way on.
 
 use crate::context::lesson_step::Quiz;
+use crate::context::player::Ahead;
 use crate::context::{Context, ShownCluster, reach};
 use crate::offer::Offer;
 use crate::text::{self, listed};
@@ -51,7 +52,8 @@ fn fault(cx: &Context) -> Option<Fault> {
 
 /// Describes a pause in which only a timer can take a step. In a challenge, the learner finds that out.
 fn stopped_timer(cx: &Context) -> Option<Fault> {
-    let is_stuck = cx.view.conditions.paused && cx.view.in_flight.is_empty() && cx.can_pass_time();
+    let is_stuck =
+        cx.view.conditions.paused && cx.view.in_flight.is_empty() && cx.ahead() == Ahead::Time;
     let replica = next_to_wake(&cx.view).filter(|_| is_stuck)?;
     let remedy = if cx.waits().next_timer().is_some() {
         "step".to_owned()

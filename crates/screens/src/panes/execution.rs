@@ -128,7 +128,8 @@ impl Pane for ExecutionPane {
             (format!("Execution order at {observer}{chosen}"), remark)
         };
         let title = list.filter.title(&title);
-        let mut rows = framed_view(frame, place, cx, [&title, &remark], cx.is_selection_held());
+        let mut rows =
+            framed_view(frame, place, cx, [&title, &remark], cx.selection.is_held(cx.showing()));
         let heading = take_top(&mut rows, HEADINGS);
         let below = footer_height(rows.height);
         let footer = take_bottom(&mut rows, below);

@@ -186,7 +186,8 @@ impl Pane for GraphPane {
                 ("Search for components", format!("at {seen}  {}", offers::joined(&moves)))
             }
         };
-        let rows = framed_view(frame, place, cx, [title, &remark], cx.is_selection_held());
+        let rows =
+            framed_view(frame, place, cx, [title, &remark], cx.selection.is_held(cx.showing()));
         offers::mark_in_title(frame, place.area, moves, cx);
         let height = usize::from(rows.height);
         let lines = self.lines(cx, usize::from(rows.width), height);

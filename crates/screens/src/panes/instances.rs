@@ -111,7 +111,8 @@ impl Pane for InstancesPane {
         let is_large = place.size == SizeClass::Large;
         let title = if is_large { "Instances" } else { "Replicas and instances" };
         let title = self.filter.title(title);
-        let mut rows = framed_view(frame, place, cx, [&title, &seen], cx.is_selection_held());
+        let mut rows =
+            framed_view(frame, place, cx, [&title, &seen], cx.selection.is_held(cx.showing()));
         let heading = take_top(&mut rows, HEADINGS);
         let shown = self.slots(place, cx);
         let mut titles = if is_large {

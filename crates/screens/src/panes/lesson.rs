@@ -193,7 +193,8 @@ impl LessonPane {
         let name = entry.as_ref().map_or("", |entry| entry.name.as_str());
         active.go_to(page, name, &mut cx.timeline.run_tree);
         let (branch, film) = active.film();
-        cx.open_lesson_step(branch, film);
+        cx.timeline.set_lesson_step(branch, film);
+        cx.finish_film();
         // The page explains the step. A sentence about its last event would cover the lowest rows.
         cx.feedback.message = None;
         lessons.scroll = ListState::default();

@@ -81,7 +81,7 @@ impl Pane for MessagesPane {
         self.list.hide_timers(cx.view.ids().filter(is_barred).collect());
         self.list.sync(&cx.view, self.filter.query(), place.height(HEADINGS));
         // Without a visible cursor, a click chooses even the next message.
-        let next = if cx.has_move_buttons() { None } else { cx.next_input() };
+        let next = if cx.has_move_buttons() { None } else { cx.player().next_input() };
         let next = next.map(|input| match input {
             PendingInput::Deliver(id) => Deliverable::Message(id),
             PendingInput::Wake(replica) => Deliverable::Timer(replica),

@@ -61,7 +61,7 @@ fn motion(cx: &Context) -> Option<String> {
     if cx.playback.on {
         Some(format!("{} PLAY {}", glyphs::RUNNING, cx.playback.rate_names(cx.showing())[0]))
     } else if cx.stands_still() {
-        let is_at_end = cx.showing().is_live() || cx.is_speed_of_cluster();
+        let is_at_end = cx.showing().is_live() || cx.player().is_speed_of_cluster();
         (is_at_end && cx.view.conditions.paused).then(|| format!("{} PAUSED", glyphs::PAUSED))
     } else if slow.is_off() {
         Some(format!("{} RUN", glyphs::RUNNING))
@@ -268,12 +268,12 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
 /// Returns what the state of the cluster does not say about its slow motion.
 fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
     let (theme, slow, mut facts) = (cx.theme(), cx.view.conditions.slow, Vec::new());
-    if cx.is_speed_of_cluster() && cx.stands_still() && !slow.is_off() {
+    if cx.player().is_speed_of_cluster() && cx.stands_still() && !slow.is_off() {
         facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.text()));
     }
     // Timeouts take this much longer.
     if let Some(factor) = clock::slowdown(cx)
-        && cx.is_speed_of_cluster()
+        && cx.player().is_speed_of_cluster()
         && !cx.waits().speed().is_off()
     {
         facts.push(HeaderFact::new(Rank::Detail, format!("clocks {factor}× slower"), theme.dim()));

@@ -50,7 +50,7 @@ impl Control {
         let command = self.command(app);
         let label = match self {
             Self::Back => "back",
-            Self::Play if cx.is_playing() => "pause",
+            Self::Play if cx.player().is_playing() => "pause",
             Self::Play => "play",
             Self::Step => "step",
             Self::Slower => "slower",
@@ -82,7 +82,7 @@ impl Control {
     fn face(self, offer: &Offer, cx: &Context) -> [String; 2] {
         let symbol = match self {
             Self::Back => glyphs::BACK,
-            Self::Play if cx.is_playing() => glyphs::PAUSED,
+            Self::Play if cx.player().is_playing() => glyphs::PAUSED,
             Self::Play => glyphs::RUNNING,
             Self::Step => "►",
             Self::Now => "►|",
@@ -140,7 +140,7 @@ pub(crate) fn command_at(at: Position, app: &App) -> Option<UiCommand> {
 
 fn speed(cx: &Context, columns: usize) -> String {
     let slow = cx.view.conditions.slow;
-    let [long, short] = if !cx.is_speed_of_cluster() {
+    let [long, short] = if !cx.player().is_speed_of_cluster() {
         cx.playback.rate_names(cx.showing())
     } else if slow.is_off() {
         ["full speed", "full"].map(str::to_owned)

@@ -25,8 +25,7 @@ pub fn render(frame: &mut Frame, area: Rect, app: &App) {
     if area.is_empty() {
         return;
     }
-    let has_no_prompt = app.focused_window().is_some() || cx.is_in_demo();
-    if has_no_prompt && !has_key_bar(frame.area()) {
+    if app.needs_no_prompt() && !has_key_bar(frame.area()) {
         // The keys take the whole row.
         return;
     }

@@ -1,6 +1,7 @@
 //! Executes commands while a replay is shown, on the simulated cluster.
 
 use crate::context::jobs::BranchAdvance;
+use crate::context::player::Ahead;
 use crate::context::proposals::Answered;
 use crate::context::showing::Showing;
 use crate::context::{Context, Severity};
@@ -83,7 +84,9 @@ impl Context {
                 self.notify(self.showing().end(), Severity::Plain);
             }
             _ if !self.has_real_time() => return false,
-            ScriptCommand::Run if has_next && self.has_steps_to_play() => self.start_playback(),
+            ScriptCommand::Run if has_next && self.ahead() == Ahead::RecordedSteps => {
+                self.start_playback()
+            }
             ScriptCommand::Run if is_main => self.notify(self.showing().end(), Severity::Plain),
             ScriptCommand::Pause if self.playback.on => self.playback.on = false,
             _ => return false,

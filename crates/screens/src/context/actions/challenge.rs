@@ -2,10 +2,8 @@
 
 use crate::command::UiCommand;
 use crate::context::challenge::ActiveChallenge;
-use crate::context::showing::Showing;
 use crate::context::{Context, Navigation, Severity};
 use crate::rates::PRESENTATION_RATE;
-use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::replay_step::ReplayStep;
@@ -25,6 +23,13 @@ impl Context {
     /// Returns the challenge, if its rules apply to the displayed cluster.
     pub(crate) fn challenge_in_force(&self) -> Option<&ActiveChallenge> {
         self.challenge.as_deref().filter(|active| active.rescue.is_none())
+    }
+
+    /// Whether a challenge leaves no use for a command.
+    pub(crate) fn challenge_excludes(&self, command: UiCommand) -> bool {
+        self.challenge_in_force().is_some_and(|active| {
+            active.excludes(command, &self.timeline, &self.selection, self.playback)
+        })
     }
 
     /// Refuses a command that would make moves for the user.
@@ -154,31 +159,5 @@ impl Context {
             self.go_to(branch, at).map(|()| branch)
         });
         shown.inspect_err(|sentence| self.notify(sentence, Severity::Bad)).ok()
-    }
-
-    /// Whether a challenge leaves no use for a command.
-    pub(crate) fn challenge_excludes(&self, command: UiCommand) -> bool {
-        use UiCommand::{
-            CrashOrRestart, Drop, Duplicate, PauseOrRun, Play, Round, Step, StepAll, Wake,
-        };
-        let Some(active) = self.challenge_in_force() else { return false };
-        let replica = self.selection.replica();
-        let is_possible = |verb: &str| active.is_possible(&format!("{verb} {replica}"));
-        match command {
-            Play | PauseOrRun if self.playback.on => false,
-            Step | Play | PauseOrRun if self.has_next_step() => false,
-            StepAll if self.has_next_step() && self.showing() != Showing::Challenge => false,
-            Step | StepAll | Play | PauseOrRun | Round => !active.is_possible("deliver"),
-            UiCommand::Open => self.selection.focused.previews && active.possible.is_empty(),
-            Drop => !active.is_possible("drop"),
-            Duplicate => !active.is_possible("dup"),
-            Wake => !is_possible("wake"),
-            CrashOrRestart => !is_possible("crash") && !is_possible("restart"),
-            UiCommand::StepBack | UiCommand::Start if active.shows_own_moves() => {
-                active.shown.as_ref().map(Attempt::moves) == Ok(0)
-            }
-            UiCommand::Branch | UiCommand::WhatIf => true,
-            other => other.changes_cluster(),
-        }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::command::UiCommand;
 use crate::context::faults::is_faulty;
+use crate::context::player::Ahead;
 use crate::context::showing::Showing;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
@@ -81,8 +82,10 @@ impl Context {
         let conditions = &self.view.conditions;
         let is_held = || self.view.in_flight.held().next().is_some();
         Some(match command {
-            UiCommand::Step => self.can_step(),
-            UiCommand::PauseOrRun | UiCommand::Play => self.can_play(),
+            UiCommand::Step => self.player().can_step(),
+            UiCommand::PauseOrRun | UiCommand::Play => {
+                self.ahead() != Ahead::Nothing || self.film().is_some()
+            }
             UiCommand::Round | UiCommand::StepAll => conditions.paused && is_held(),
             UiCommand::Start if self.showing().is_of_challenge() => true,
             UiCommand::StepBack | UiCommand::PreviousAction | UiCommand::Start => {
@@ -101,8 +104,8 @@ impl Context {
             UiCommand::HealAll => {
                 LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
             }
-            UiCommand::Faster => self.can_change_speed(RateChange::Faster),
-            UiCommand::Slower => self.can_change_speed(RateChange::Slower),
+            UiCommand::Faster => self.player().can_change_speed(RateChange::Faster),
+            UiCommand::Slower => self.player().can_change_speed(RateChange::Slower),
             UiCommand::Present
             | UiCommand::CrashOrRestart
             | UiCommand::Observer
@@ -120,7 +123,7 @@ impl Context {
     /// Returns the script command with the same effect at the moment.
     pub fn script_equivalent(&self, command: UiCommand) -> Option<&'static str> {
         match command {
-            UiCommand::PauseOrRun if !self.is_playing() => Some("run"),
+            UiCommand::PauseOrRun if !self.player().is_playing() => Some("run"),
             UiCommand::PauseOrRun => Some("pause"),
             UiCommand::Step => Some("step"),
             UiCommand::Round => Some("round"),
@@ -141,7 +144,7 @@ impl Context {
             When::Always => self.front_end().offers(row),
             When::Running => self.playback.on || !conditions.paused,
             When::Paused => self.stands_still(),
-            When::Playing => self.playback.on || self.has_real_time() && self.is_playing(),
+            When::Playing => self.playback.on || self.has_real_time() && self.player().is_playing(),
             When::Steppable => {
                 !self.is_read_only() && self.can_handle(UiCommand::Step) == Some(true)
             }

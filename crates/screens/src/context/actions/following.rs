@@ -5,13 +5,6 @@ use crate::following::Following;
 use epaxos_protocol::instance::Phase;
 
 impl Context {
-    /// Whether the views of the selected instance stay behind the run.
-    pub(crate) fn is_selection_held(&self) -> bool {
-        // A challenge ends on the instance that decides it, and nothing newer can follow.
-        let ends_challenge = self.selection.follow_suspended && self.showing().is_of_challenge();
-        !self.selection.follow && !ends_challenge
-    }
-
     /// Lets every view follow again.
     pub(crate) fn release_views(&mut self) {
         self.navigate(Navigation::Continue);

@@ -48,15 +48,6 @@ impl Context {
         Err(reason.to_owned())
     }
 
-    /// Describes what a new cluster would cost the user, apart from the run.
-    pub(crate) fn cost_of_reset(&self) -> Option<String> {
-        let work = "discards the branches and bookmarks of this run";
-        let files = "completes the output files, which will not include the new cluster";
-        let costs = [(self.timeline.has_work(), work), (self.settings.has_outputs, files)];
-        let costs: Vec<_> = costs.into_iter().filter_map(|(is, cost)| is.then_some(cost)).collect();
-        (!costs.is_empty()).then(|| format!("reset {}", costs.join(", and ")))
-    }
-
     /// Ends the work on a run that another one replaces. Describes what the user may still wait for.
     pub(crate) fn abandon(&mut self) -> Vec<String> {
         let load =

@@ -2,17 +2,8 @@
 
 use crate::context::lesson_step::StepFilm;
 use crate::context::{Context, Navigation};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::timeline::tree::BranchId;
 
 impl Context {
-    /// Shows the result of a step.
-    pub(crate) fn open_lesson_step(&mut self, branch: BranchId, film: StepFilm) {
-        self.timeline.lesson = Some((branch, film.result.view().log.len()));
-        self.timeline.film = Some(Box::new(film));
-        self.finish_film();
-    }
-
     /// Returns the film of the step that the screen shows, if it can play.
     pub(crate) fn film(&self) -> Option<&StepFilm> {
         let film = self.timeline.film.as_deref()?;

@@ -2,8 +2,6 @@
 
 use crate::context::Context;
 use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::stepping::steppable;
 use epaxos_core::script::words::StepCount;
@@ -11,27 +9,10 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 
 impl Context {
-    /// Returns what the key for a step triggers: the oldest message, or else a timer. `step` skips delayed
-    /// messages, but between distant sites all are.
-    pub(crate) fn next_input(&self) -> Option<PendingInput> {
-        match steppable(&self.view).next().or_else(|| self.next_delayed()) {
-            Some(flight) => Some(PendingInput::Deliver(flight.envelope.id)),
-            None => self.waits().next_timer().map(PendingInput::Wake),
-        }
-    }
-
-    /// Returns the oldest delayed message, if a step may deliver it early.
-    fn next_delayed(&self) -> Option<&Flight> {
-        if !self.view.conditions.paused || self.timeline.change_starts_branch() {
-            return None;
-        }
-        self.view.in_flight.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))))
-    }
-
-    /// Triggers the [next input](Self::next_input).
+    /// Triggers the next input of the player.
     pub(super) fn step_once(&mut self) {
         if steppable(&self.view).next().is_none()
-            && let Some(id) = self.next_delayed().map(|flight| flight.envelope.id)
+            && let Some(id) = self.player().next_delayed().map(|flight| flight.envelope.id)
         {
             self.trigger(PendingInput::Deliver(id));
         } else {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::command::UiCommand;
+use crate::context::player::Ahead;
 use crate::context::{Context, Severity};
 use crate::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
 use epaxos_core::observe::log::EntryId;
@@ -54,14 +55,14 @@ impl Context {
             return;
         }
         self.playback.last = Some(now);
-        if self.has_steps_to_play() {
+        if self.ahead() == Ahead::RecordedSteps {
             let (branch, at) = self.timeline.position();
             self.go_to_and_report(branch, at + 1);
             self.start_branch_clock();
             self.feedback.revision += 1;
             return;
         }
-        if !self.can_step() || self.challenge_excludes(UiCommand::Step) {
+        if !self.player().can_step() || self.challenge_excludes(UiCommand::Step) {
             self.playback.on = false;
             self.notify("no message is left to deliver", Severity::Plain);
             return;

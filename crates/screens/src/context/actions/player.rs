@@ -1,28 +1,14 @@
-//! Play, pause, step and speed. Their meaning depends only on what lies [`Ahead`], and none of them starts
-//! a branch.
+//! Play, pause, step and speed. None of them starts a branch.
 
 use std::time::Duration;
 
+use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
 use crate::rates::RateChange;
-use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::stepping::steppable;
-
-/// What follows the displayed position.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Ahead {
-    RecordedSteps,
-    /// The end of the live run or of a branch: messages travel, and timers fire.
-    Time,
-    /// The end of a run in a challenge, whose timers are moves of the user.
-    Deliveries,
-    /// The end of a recording, of a solution, or of a lesson's step.
-    Nothing,
-}
 
 impl Context {
-    fn ahead(&self) -> Ahead {
+    pub(crate) fn ahead(&self) -> Ahead {
         // After a page back, the lesson's run has the steps of the later pages.
         if self.has_next_step() && !self.timeline.is_after_lesson_step() {
             Ahead::RecordedSteps
@@ -35,23 +21,17 @@ impl Context {
         }
     }
 
-    /// Whether play shows recorded steps.
-    pub(crate) fn has_steps_to_play(&self) -> bool {
-        self.ahead() == Ahead::RecordedSteps
-    }
-
-    /// Whether time can pass in the displayed cluster.
-    pub(crate) fn can_pass_time(&self) -> bool {
-        self.ahead() == Ahead::Time
-    }
-
-    /// Whether the screen goes on by itself.
-    pub(crate) fn is_playing(&self) -> bool {
-        self.playback.on || !self.stands_still()
-    }
-
-    pub(super) fn can_play(&self) -> bool {
-        self.ahead() != Ahead::Nothing || self.film().is_some()
+    pub(crate) fn player(&self) -> Player<'_> {
+        // In a browser, a message at full speed would take no time at all.
+        let fastest = Duration::from_millis(self.front_end().is_in_browser().into());
+        Player {
+            ahead: self.ahead(),
+            playback: self.playback,
+            waits: self.waits(),
+            has_real_time: self.has_real_time(),
+            is_live: self.showing().is_live(),
+            fastest: (!self.is_read_only() && !self.view.config.external).then_some(fastest),
+        }
     }
 
     pub(super) fn play_or_pause(&mut self) {
@@ -72,31 +52,13 @@ impl Context {
 
     /// Executes `play`. In a script, it pauses the cluster and delivers one message at a time.
     pub(super) fn play(&mut self) {
-        if self.has_real_time() || self.playback.on || !self.can_pass_time() {
+        if self.has_real_time() || self.playback.on || self.ahead() != Ahead::Time {
             return self.play_or_pause();
         }
         self.start_playback();
         if !self.view.conditions.paused {
             self.submit(ScriptCommand::Pause);
         }
-    }
-
-    pub(super) fn can_step(&self) -> bool {
-        match self.ahead() {
-            Ahead::RecordedSteps => true,
-            Ahead::Nothing => false,
-            _ if self.waits().next_timer().is_some() => true,
-            _ if self.view.conditions.paused => self.view.in_flight.held().next().is_some(),
-            _ => self.pauses_for_step(),
-        }
-    }
-
-    /// Whether a step pauses the cluster first. Other processes have clients that would wait unasked.
-    fn pauses_for_step(&self) -> bool {
-        self.has_real_time()
-            && !self.view.conditions.paused
-            && self.waits().is_own
-            && (steppable(&self.view).next().is_some() || self.waits().next_timer().is_some())
     }
 
     /// Shows the next step, and stays there.
@@ -106,7 +68,7 @@ impl Context {
             Ahead::RecordedSteps => self.skip_steps(1),
             Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
             Ahead::Time | Ahead::Deliveries => {
-                if self.pauses_for_step() {
+                if self.player().pauses_for_step() {
                     self.submit(ScriptCommand::Pause);
                 }
                 // An earlier message would hide the preview of each later step.
@@ -127,45 +89,13 @@ impl Context {
         self.playback.reached_end = (self.showing().is_live() || is_open_end).then_some(true);
     }
 
-    /// Whether the speed is the time of a message, and not a rate of steps.
-    pub(crate) fn is_speed_of_cluster(&self) -> bool {
-        let conditions = &self.view.conditions;
-        let only_steps = !self.showing().is_live() || conditions.paused && conditions.slow.is_off();
-        self.can_pass_time() && !self.playback.on && (self.has_real_time() || !only_steps)
-    }
-
-    pub(super) fn can_change_speed(&self, change: RateChange) -> bool {
-        if self.is_speed_of_cluster() {
-            self.next_slow_motion(change).is_some()
-        } else {
-            self.playback.rate_after(change) != self.playback.rate
-        }
-    }
-
     /// Changes the speed that the player shows.
     pub(super) fn change_speed(&mut self, change: RateChange) {
-        if !self.is_speed_of_cluster() {
+        if !self.player().is_speed_of_cluster() {
             self.set_rate(change);
-        } else if let Some(slow) = self.next_slow_motion(change) {
+        } else if let Some(slow) = self.player().next_slow_motion(change) {
             self.feedback.message = None;
             self.submit(ScriptCommand::Slow { duration: Some(slow) });
         }
     }
-
-    /// Returns the next faster or slower motion of the cluster, if there is one.
-    fn next_slow_motion(&self, change: RateChange) -> Option<SlowMotion> {
-        let now = self.view.conditions.slow.hop().unwrap_or_default();
-        // In a browser, a message at full speed would take no time at all.
-        let hops = &HOPS[usize::from(self.front_end().is_in_browser())..];
-        let mut hops = hops.iter().map(|millis| Duration::from_millis(*millis));
-        let next = if change == RateChange::Faster {
-            hops.rfind(|hop| *hop < now)
-        } else {
-            hops.find(|hop| *hop > now)
-        };
-        next.filter(|_| !self.is_read_only() && !self.view.config.external).map(SlowMotion::new)
-    }
 }
-
-/// The times of a message through which the keys for the speed go, in milliseconds. 0 is full speed.
-const HOPS: [u64; 7] = [0, 100, 200, 400, 800, 1_600, 3_200];

@@ -48,8 +48,8 @@ impl Context {
         let previews = self.selection.focused.previews || is_at_prompt && self.is_stepping();
         let next = self.selection.input.filter(|_| previews)?;
         if is_at_prompt && self.chosen_input().is_none() {
-            let steps = self.stands_still() && self.can_step() && !self.has_next_step();
-            if !steps || self.next_input() != Some(next) {
+            let steps = self.stands_still() && self.player().can_step() && !self.has_next_step();
+            if !steps || self.player().next_input() != Some(next) {
                 return None;
             }
             // Only a delivery by name bypasses the faults of the link.

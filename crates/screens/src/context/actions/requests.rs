@@ -79,29 +79,16 @@ impl Context {
         for report in reports {
             self.on_report(report);
         }
-        self.update_outage();
+        let message = self.feedback.message.as_ref().map(|(shown, _)| shown.as_str());
+        // The past and the branches have replicas of their own.
+        let live = self.showing().is_live().then_some(&self.view);
+        if let Some((message, severity)) = self.requests.update_outage(message, live) {
+            self.notify(message, severity);
+        }
         self.check_until();
         if let Some(message) = self.feedback.last.take() {
             self.notify(message, Severity::Good);
         }
-    }
-
-    /// Adapts the message about a failure to the state of the replicas.
-    fn update_outage(&mut self) {
-        let Some(mut outage) = self.requests.outage.take() else { return };
-        if self.feedback.message.as_ref().is_none_or(|(shown, _)| *shown != outage.shown) {
-            return;
-        }
-        // The past and the branches have replicas of their own.
-        match self.showing().is_live().then(|| outage.message(&self.view)) {
-            Some(Ok(over)) => return self.notify(over, Severity::Good),
-            Some(Err(error)) if error != outage.shown => {
-                self.notify(error.clone(), Severity::Bad);
-                outage.shown = error;
-            }
-            Some(Err(_)) | None => {}
-        }
-        self.requests.outage = Some(outage);
     }
 
     fn on_report(&mut self, report: Report) {

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::context::demo::Demo;
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::explain::Story;
-use epaxos_protocol::command::{Command, Payload};
+use epaxos_protocol::command::Command;
 use epaxos_protocol::id::InstanceId;
 
 impl Context {
@@ -19,13 +19,6 @@ impl Context {
                 || !self.view.conditions.slow.is_off()
                 || self.waits().next_actor().is_some()
         })
-    }
-
-    /// Returns the commands whose conflict with a batch gives it its name, as in the story: those of the
-    /// rival for the selected instance, and those of the selected instance for all others.
-    pub(crate) fn counterpart(&self, id: InstanceId) -> Option<&Payload> {
-        let selected = self.selection.instance?;
-        self.view.payload(if id == selected { self.subject.story()?.rival? } else { selected })
     }
 
     /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.

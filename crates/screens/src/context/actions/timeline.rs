@@ -3,6 +3,7 @@
 
 use crate::context::checks::Checks;
 use crate::context::jobs::AfterSeek;
+use crate::context::player::Ahead;
 use crate::context::replay::{LiveState, Replay};
 use crate::context::selection::Selection;
 use crate::context::timers::Timers;
@@ -108,28 +109,17 @@ impl Context {
             let last_hit = view.breakpoint_hit.clone();
             Some(LiveState { view, checks, selection: self.selection.clone(), last_hit })
         } else {
-            self.leave_replay()
+            self.timeline.leave_replay(self.is_at_open_end())
         };
         self.timeline.replay =
             Some(Box::new(Replay { branch, at, cluster, session, ran_until: None, live }));
         self.after_switch();
     }
 
-    /// Ends the displayed replay, and returns the live cluster behind it.
-    fn leave_replay(&mut self) -> Option<LiveState> {
-        let is_open_end = self.is_at_open_end();
-        let mut replay = self.timeline.replay.take()?;
-        let live = replay.live.take();
-        if is_open_end {
-            self.timeline.parked = Some(replay);
-        }
-        live
-    }
-
     /// Whether the screen shows the end of a branch that can follow the clock.
     pub(super) fn is_at_open_end(&self) -> bool {
         let exists = self.timeline.run_tree.get(self.timeline.position().0).is_some();
-        exists && !self.showing().is_live() && self.has_real_time() && self.can_pass_time()
+        exists && !self.showing().is_live() && self.has_real_time() && self.ahead() == Ahead::Time
     }
 
     /// Replays the next step of the displayed branch.
@@ -153,7 +143,7 @@ impl Context {
         }
         self.view.series = series;
         self.timeline.last_step_start = self.view.log.len().checked_sub(1);
-        self.playback.on &= self.has_steps_to_play();
+        self.playback.on &= self.ahead() == Ahead::RecordedSteps;
         Ok(())
     }
 
@@ -163,7 +153,7 @@ impl Context {
         if !self.timeline.is_live() {
             return;
         }
-        let Some(live) = self.leave_replay() else { return };
+        let Some(live) = self.timeline.leave_replay(self.is_at_open_end()) else { return };
         (self.view, self.checks) = (live.view, live.checks);
         self.after_switch();
         // The observer and the target are choices of the user, not positions.
@@ -187,7 +177,7 @@ impl Context {
         self.subject.rest(&self.view);
         self.timers = Timers::default();
         // The playback shows recorded steps, and must not deliver messages after them.
-        self.playback.on &= self.has_steps_to_play();
+        self.playback.on &= self.ahead() == Ahead::RecordedSteps;
         self.timeline.stopped = None;
         self.timeline.last_step_start = self.view.log.len().checked_sub(1);
         let known = |id: &_| self.view.replicas.iter().any(|it| it.instances.get(*id).is_some());

@@ -153,7 +153,7 @@ impl GraphDiagram {
             replace_edges(&picture, frame.buffer_mut(), area, theme, &cx.shapes);
         }
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
-        let is_held = cx.is_selection_held();
+        let is_held = cx.selection.is_held(cx.showing());
         let room = room_for_remark(place, cx, &title, is_held);
         let label = if picture.is_ring() { "lanes" } else { "ring" };
         let is_offered = place.framed && self.has_component(cx);

@@ -77,7 +77,11 @@ impl<'a> Form<'a> {
             _ if is_marked => whole(MARK, 1, theme.strong()),
             _ => whole(if is_selected { glyphs::SELECTED } else { " " }, 1, theme.accent()),
         };
-        let [first, more] = command(&known.payload, cx.counterpart(id), self.is_short);
+        let [first, more] = command(
+            &known.payload,
+            cx.subject.counterpart(id, cx.selection.instance, &cx.view),
+            self.is_short,
+        );
         // A batch must not look like one command, however little room there is.
         let first = text::cut(&first, self.command.saturating_sub(1 + more.len()));
         let spans = [

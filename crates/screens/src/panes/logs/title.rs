@@ -19,7 +19,7 @@ use epaxos_protocol::rules::removed::RemovedRule;
 
 /// Draws the frame, and explains the letters and the marks of the entries unless the logs are empty.
 pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &Context) {
-    let is_held = cx.is_selection_held();
+    let is_held = cx.selection.is_held(cx.showing());
     let room = room_for_remark(place, cx, TITLE, is_held);
     let problem = problem(cx, room).map(|problem| text::cut(&problem, room));
     let mut letters = legend::phases(cx.theme());

@@ -1,0 +1,112 @@
+//! What play, pause, step and speed can do now. That depends on what lies [`Ahead`].
+
+use std::time::Duration;
+
+use crate::context::playback::Playback;
+use crate::context::waits::Waits;
+use crate::rates::RateChange;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::slow_motion::SlowMotion;
+use epaxos_core::script::stepping::steppable;
+
+/// What follows the displayed position.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ahead {
+    RecordedSteps,
+    /// The end of the live run or of a branch: messages travel, and timers fire.
+    Time,
+    /// The end of a run in a challenge, whose timers are moves of the user.
+    Deliveries,
+    /// The end of a recording, of a solution, or of a lesson's step.
+    Nothing,
+}
+
+/// The state of the player.
+#[derive(Clone, Copy)]
+pub(crate) struct Player<'a> {
+    pub(super) ahead: Ahead,
+    pub(super) playback: Playback,
+    pub(super) waits: Waits<'a>,
+    /// Whether the displayed cluster follows the clock of the screen when it runs.
+    pub(super) has_real_time: bool,
+    pub(super) is_live: bool,
+    /// The shortest time of a message that the user may choose. `None` if the speed is fixed.
+    pub(super) fastest: Option<Duration>,
+}
+
+impl<'a> Player<'a> {
+    /// Whether the screen goes on by itself.
+    pub fn is_playing(&self) -> bool {
+        self.playback.on || self.waits.is_running
+    }
+
+    pub(super) fn can_step(&self) -> bool {
+        let view = self.waits.view;
+        match self.ahead {
+            Ahead::RecordedSteps => true,
+            Ahead::Nothing => false,
+            _ if self.waits.next_timer().is_some() => true,
+            _ if view.conditions.paused => view.in_flight.held().next().is_some(),
+            _ => self.pauses_for_step(),
+        }
+    }
+
+    /// Whether a step pauses the cluster first. Other processes have clients that would wait unasked.
+    pub(super) fn pauses_for_step(&self) -> bool {
+        self.has_real_time
+            && !self.waits.view.conditions.paused
+            && self.waits.is_own
+            && (steppable(self.waits.view).next().is_some() || self.waits.next_timer().is_some())
+    }
+
+    /// Returns what the key for a step triggers: the oldest message, or else a timer.
+    pub fn next_input(&self) -> Option<PendingInput> {
+        match steppable(self.waits.view).next().or_else(|| self.next_delayed()) {
+            Some(flight) => Some(PendingInput::Deliver(flight.envelope.id)),
+            None => self.waits.next_timer().map(PendingInput::Wake),
+        }
+    }
+
+    /// Returns the oldest delayed message, if a step may deliver it early. The script command `step` skips
+    /// delayed messages, but between distant sites all are.
+    pub(super) fn next_delayed(&self) -> Option<&'a Flight> {
+        let view = self.waits.view;
+        if !view.conditions.paused || !matches!(self.ahead, Ahead::Time | Ahead::Deliveries) {
+            return None;
+        }
+        view.in_flight.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))))
+    }
+
+    /// Whether the speed is the time of a message, and not a rate of steps.
+    pub fn is_speed_of_cluster(&self) -> bool {
+        let conditions = &self.waits.view.conditions;
+        let only_steps = !self.is_live || conditions.paused && conditions.slow.is_off();
+        self.ahead == Ahead::Time && !self.playback.on && (self.has_real_time || !only_steps)
+    }
+
+    pub(super) fn can_change_speed(&self, change: RateChange) -> bool {
+        if self.is_speed_of_cluster() {
+            self.next_slow_motion(change).is_some()
+        } else {
+            self.playback.rate_after(change) != self.playback.rate
+        }
+    }
+
+    /// Returns the next faster or slower motion of the cluster, if there is one.
+    pub(super) fn next_slow_motion(&self, change: RateChange) -> Option<SlowMotion> {
+        let now = self.waits.view.conditions.slow.hop().unwrap_or_default();
+        let fastest = self.fastest?;
+        let mut hops = HOPS.into_iter().map(Duration::from_millis).filter(|hop| *hop >= fastest);
+        let next = if change == RateChange::Faster {
+            hops.rfind(|hop| *hop < now)
+        } else {
+            hops.find(|hop| *hop > now)
+        };
+        next.map(SlowMotion::new)
+    }
+}
+
+/// The times of a message through which the keys for the speed go, in milliseconds. 0 is full speed.
+const HOPS: [u64; 7] = [0, 100, 200, 400, 800, 1_600, 3_200];
