@@ -6,11 +6,14 @@
 
 mod challenges;
 mod clicks;
+mod export_job;
 pub(crate) mod guard;
 mod lines;
 mod links;
 mod side;
+pub(crate) mod stored_wins;
 mod switching;
+pub(crate) mod typing;
 mod wins;
 
 use std::sync::Arc;
@@ -18,24 +21,24 @@ use std::sync::atomic::AtomicBool;
 
 use crate::app::guard::Guard;
 use crate::app::side::Side;
+use crate::app::stored_wins::{WinStore, Wins};
 use crate::command::UiCommand;
 use crate::context::failed_test::FailedTest;
 use crate::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::context::{Context, MonitorSettings, Navigation, Severity, WayBack};
 use crate::effect::UiEffect;
-use crate::glossary;
 use crate::keys::KeyContext;
 use crate::overlay::Overlay;
 use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{Palette, PaletteChoice};
 use crate::prompt::Prompt;
-use crate::saving::Save;
 use crate::screens::Screens;
 use crate::screens::layout::PaneId;
 use crate::shell::front_end::FrontEnd;
+use crate::shell::glossary;
 use crate::shell::line::Line;
+use crate::shell::saving::Save;
 use crate::shell::tab::KnownNames;
-use crate::wins::{WinStore, Wins};
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;

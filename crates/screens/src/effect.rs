@@ -2,8 +2,8 @@
 //!
 //! A branch is a run that the user started from an earlier point of the original run, in a simulator.
 
-use crate::exporting::Export;
-use crate::saving::Save;
+use crate::shell::exporting::Export;
+use crate::shell::saving::Save;
 use epaxos_core::script::session::ScriptRequest;
 
 /// An action outside the screen.

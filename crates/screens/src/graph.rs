@@ -27,5 +27,6 @@ mod label;
 mod layout;
 pub mod relation;
 mod route;
+pub(crate) mod shapes;
 #[cfg(test)]
 mod tests;

@@ -38,21 +38,20 @@
 //
 // The modules in reading order:
 //
-// * What the user can say: a `command` has `keys`, and the table of `shell` has every line of the prompt.
-//   It wraps the parsers `prompt_command`, `timeline_command`, `exporting` and `saving`, and their
-//   `usage`. An `offer` is a hint that a key or a click can follow.
+// * What the user can say: a `command` has `keys`, and `shell` has every line of the prompt, with its
+//   arguments, help and completion. An `offer` is a hint that a key or a click can follow.
 // * What enters and leaves: `input`, `screen_event`, `effect`.
-// * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `following`, `graph`, `draw`.
-// * What all panes share: `context` has the displayed cluster, the run with its branches, and the
-//   selection. Its playback has one of the `rates`. The `wins` outlast their challenges.
+// * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
+// * What all panes share: `context` has the displayed cluster, the run with its branches, the open
+//   proposals and the selection.
 // * The panes: each module of `panes` is a `pane` with its state, its keys and its picture.
 //   No pane knows another. The cost of a list depends on its visible rows, not on its length.
-// * Around the panes: `prompt` with its `completion`, the windows of `overlay`, the `glossary`, and
-//   `typing`, which tells keys from text.
-// * The whole: `screens` arranges the panes by their `ids`, `app` has all state, `events` passes input
-//   on, and `render` draws, also into a `picture`. `export_job` prepares the files of `export`.
-// * For a web page: the `outline` has all that surrounds the panes, as `prose`. Its lines are `shapes`.
+// * Around the panes: the `prompt`, and the windows of `overlay`.
+// * The whole: `screens` arranges the panes by their `ids`, `app` has all state and executes lines,
+//   `events` passes input on, and `render` draws, also into a `picture`.
+// * For a web page: the `outline` has all that surrounds the panes, as `prose`.
 // * For a screen reader or a pipe: `plain` has the monitor as lines of text.
+// * For programs written against a release: `retired`.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod app;
@@ -61,17 +60,11 @@ pub mod area;
 #[cfg_attr(doc, doc(hidden))]
 pub mod command;
 #[cfg_attr(doc, doc(hidden))]
-pub mod completion;
-#[cfg_attr(doc, doc(hidden))]
 pub mod context;
 #[cfg_attr(doc, doc(hidden))]
 pub mod draw;
 #[cfg_attr(doc, doc(hidden))]
 pub mod effect;
-#[cfg_attr(doc, doc(hidden))]
-pub mod exporting;
-#[cfg_attr(doc, doc(hidden))]
-pub mod glossary;
 #[cfg_attr(doc, doc(hidden))]
 pub mod glyphs;
 pub mod input;
@@ -93,13 +86,9 @@ pub mod picture;
 #[cfg_attr(doc, doc(hidden))]
 pub mod prompt;
 #[cfg_attr(doc, doc(hidden))]
-pub mod prompt_command;
-#[cfg_attr(doc, doc(hidden))]
 pub mod prose;
 #[cfg_attr(doc, doc(hidden))]
 pub mod render;
-#[cfg_attr(doc, doc(hidden))]
-pub mod saving;
 #[cfg_attr(doc, doc(hidden))]
 pub mod screen_event;
 #[cfg_attr(doc, doc(hidden))]
@@ -108,25 +97,18 @@ pub mod screens;
 pub mod text;
 #[cfg_attr(doc, doc(hidden))]
 pub mod theme;
-#[cfg_attr(doc, doc(hidden))]
-pub mod timeline_command;
 
 mod events;
-mod export_job;
-mod following;
 mod graph;
 mod ids;
 mod plain;
-mod rates;
 mod retired;
-mod shapes;
 mod shell;
-mod typing;
-mod usage;
-mod wins;
 
 #[doc(inline)]
 pub use self::app::App;
+#[cfg_attr(doc, doc(hidden))]
+pub use self::app::stored_wins::{WinStore, Wins};
 #[cfg_attr(doc, doc(hidden))]
 pub use self::context::failed_test::FailedTest;
 #[doc(inline)]
@@ -141,7 +123,7 @@ pub use self::render::render;
 pub use self::screen_event::ScreenEvent;
 #[doc(inline)]
 pub use self::screens::key_bindings;
+#[cfg_attr(doc, doc(hidden))]
+pub use self::shell::{completion, exporting, glossary, prompt_command, saving, timeline_command};
 #[doc(inline)]
 pub use self::theme::Theme;
-#[cfg_attr(doc, doc(hidden))]
-pub use self::wins::{WinStore, Wins};

@@ -10,6 +10,7 @@ use std::mem;
 use std::time::Duration;
 
 use crate::app::App;
+use crate::app::stored_wins::Wins;
 use crate::command::UiCommand;
 use crate::context::{Context, LessonProgress, Severity};
 use crate::effect::UiEffect;
@@ -19,7 +20,6 @@ use crate::plain::turn::{Turn, Wait, describe_open};
 use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::{self, Line};
-use crate::wins::Wins;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::view::View;

@@ -6,10 +6,10 @@ use std::collections::VecDeque;
 
 use tui_input::{Input, InputRequest};
 
-use crate::completion;
-use crate::completion::KnownNames;
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::prompt::editing::{Edit, Editor};
+use crate::shell::completion;
+use crate::shell::completion::KnownNames;
 use epaxos_protocol::command::shown;
 
 /// An input line with a history and completion.

@@ -3,15 +3,15 @@
 pub(crate) mod parsers;
 
 use crate::context::Context;
+use crate::context::following::Following;
 use crate::context::selection::Selection;
 use crate::effect::UiEffect;
-use crate::following::Following;
 use crate::panes::space_time::rows::SpaceTime;
 use crate::panes::trace::list::TraceList;
-use crate::prompt_command::ScreenCommand;
+use crate::shell::prompt_command::ScreenCommand;
 use crate::shell::row::Row;
+use crate::shell::timeline_command::TimelineCommand;
 use crate::theme::Theme;
-use crate::timeline_command::TimelineCommand;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_protocol::id::ReplicaId;
 

@@ -5,12 +5,20 @@
 
 pub mod action;
 pub mod arguments;
+pub mod completion;
+pub mod exporting;
 pub mod front_end;
+pub mod glossary;
 pub mod help;
 pub mod line;
 mod lookup;
+pub mod prompt_command;
+pub mod rates;
 mod readers;
 pub mod row;
+pub mod saving;
 pub mod suggestion;
 pub mod tab;
 pub mod table;
+pub mod timeline_command;
+pub mod usage;

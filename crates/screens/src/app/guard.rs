@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::app::typing::Typing;
+use crate::app::typing::word::Word;
 use crate::command::UiCommand;
 use crate::context::actions::viewpoint::Viewpoint;
 use crate::context::{Context, LessonProgress};
@@ -10,8 +12,6 @@ use crate::overlay::Overlay;
 use crate::screens::SavedScreens;
 use crate::shell::action::Action;
 use crate::shell::line::Line;
-use crate::typing::Typing;
-use crate::typing::word::Word;
 use epaxos_core::script::grammar::ScriptCommand;
 
 /// Protects the cluster from text that is typed into the panes.

@@ -7,14 +7,14 @@ use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::context::showing::Showing;
 use crate::effect::UiEffect;
-use crate::glossary::{self, Term};
 use crate::ids::PaneId;
 use crate::overlay::Overlay;
 use crate::shell::action::{Action, Onward};
+use crate::shell::glossary::{self, Term};
 use crate::shell::line::{self, Line, without_sign};
 use crate::shell::row::{Row, When};
 use crate::shell::suggestion;
-use crate::timeline_command::{Destination, TimelineCommand};
+use crate::shell::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::typed::TypedLine;
 

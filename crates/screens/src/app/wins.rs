@@ -3,10 +3,10 @@
 use std::mem;
 
 use crate::app::App;
+use crate::app::stored_wins::{Win, WinStore, Wins};
 use crate::context::Severity;
 use crate::context::challenge::progress_key;
 use crate::effect::UiEffect;
-use crate::wins::{Win, WinStore, Wins};
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::token;

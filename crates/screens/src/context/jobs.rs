@@ -3,7 +3,7 @@
 use crate::context::feedback::Severity;
 use crate::context::run_until::RunUntil;
 use crate::context::schedule_search::ActiveSearch;
-use crate::timeline_command::TimelineCommand;
+use crate::shell::timeline_command::TimelineCommand;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use crate::context::showing::Showing;
-use crate::rates::{DEFAULT_RATE, RATES, RateChange};
+use crate::shell::rates::{DEFAULT_RATE, RATES, RateChange};
 
-pub use crate::rates::rates;
+pub use crate::shell::rates::rates;
 
 /// The playback: automatic steps at a fixed rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::context::playback::Playback;
 use crate::context::waits::Waits;
-use crate::rates::RateChange;
+use crate::shell::rates::RateChange;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;

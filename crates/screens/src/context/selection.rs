@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use crate::context::following::Following;
 use crate::context::showing::Showing;
-use crate::following::Following;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::log::{Entry, EntryId, proposed_instance};

@@ -6,7 +6,7 @@ use crate::context::answers::Source;
 use crate::context::checks::Checks;
 use crate::context::lesson_step::{Quiz, StepFilm};
 use crate::context::replay::LiveState;
-use crate::timeline_command::Destination;
+use crate::shell::timeline_command::Destination;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::cluster_event::ClusterConfig;

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use crate::app::guard::BeforeLetter;
+use crate::app::typing::word::{Names, Word};
+use crate::app::typing::{Risk, Stroke, StrokeVerdict, Typing};
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::key_route::KeyHolder;
@@ -13,8 +15,6 @@ use crate::overlay::Overlay;
 use crate::panes::lesson::active::ActiveLesson;
 use crate::prompt::editing::Edit;
 use crate::screens::layout::Screen;
-use crate::typing::word::{Names, Word};
-use crate::typing::{Risk, Stroke, StrokeVerdict, Typing};
 
 pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {

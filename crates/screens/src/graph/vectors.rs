@@ -5,7 +5,7 @@ use ratatui::layout::{Position, Rect};
 
 use crate::graph::geometry::Point;
 use crate::graph::picture::GraphPicture;
-use crate::shapes::{DrawnShapes, Place, Shape};
+use crate::graph::shapes::{DrawnShapes, Place, Shape};
 use crate::theme::Theme;
 
 /// Replaces the edges in the cells by shapes. The captions have already kept clear of those cells.

@@ -11,9 +11,9 @@ use ratatui::text::{Line, Span};
 
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
+use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
 use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed_view, offers, plain};
-use crate::following::Following;
 use crate::graph::order::InstanceOrder;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};

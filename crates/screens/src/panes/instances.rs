@@ -9,11 +9,11 @@ use ratatui::text::{Line, Span};
 
 use crate::area::{SizeClass, inner, take_top};
 use crate::command::{Movement, UiCommand};
+use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
 use crate::draw::phases::counts;
 use crate::draw::{draw_lines, framed_view, instance, legend};
-use crate::following::Following;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::pane::{Handled, ListFilter, Pane, Placement};

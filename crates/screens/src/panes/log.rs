@@ -8,9 +8,9 @@ use ratatui::text::Line;
 
 use crate::area::take_bottom;
 use crate::command::{LogKey, Movement, UiCommand};
+use crate::context::following::Following;
 use crate::context::{Context, Navigation, Ticked};
 use crate::draw::{framed, framed_view, offers};
-use crate::following::Following;
 use crate::keys::KeyContext;
 use crate::keys::table::{DOWN, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TableRow, UP, bind, char};
 use crate::offer::Offer;

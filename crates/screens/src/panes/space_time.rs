@@ -27,10 +27,10 @@ use ratatui::layout::Position;
 
 use crate::area::{SizeClass, take_top};
 use crate::command::{Movement, UiCommand};
+use crate::context::following::Following;
 use crate::context::selection::{FocusedItem, SelectedEvent};
 use crate::context::{Context, Navigation};
 use crate::draw::framed_view;
-use crate::following::Following;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::offer::Thing;

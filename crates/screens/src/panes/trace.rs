@@ -8,10 +8,10 @@ use ratatui::style::Style;
 use ratatui::text::Line;
 
 use crate::command::UiCommand;
+use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
 use crate::draw::{dependencies, draw_lines, framed_view, offers, row_of, welcome};
-use crate::following::Following;
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};

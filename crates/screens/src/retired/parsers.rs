@@ -7,15 +7,15 @@ mod timeline_tests;
 
 use crate::command::UiCommand;
 use crate::keys::KeyBindings;
-use crate::prompt_command::{PromptLine, ScreenCommand};
 use crate::shell;
 use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::Line;
+use crate::shell::prompt_command::{PromptLine, ScreenCommand};
 use crate::shell::row::Row;
 use crate::shell::table::TOPICS;
-use crate::timeline_command::TimelineCommand;
-use crate::usage::CommandUsage;
+use crate::shell::timeline_command::TimelineCommand;
+use crate::shell::usage::CommandUsage;
 use epaxos_core::lesson::find_lesson;
 use epaxos_core::script::grammar::ScriptCommand;
 

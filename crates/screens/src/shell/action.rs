@@ -1,12 +1,12 @@
 //! What a line asks for.
 
 use crate::command::UiCommand;
-use crate::exporting::Export;
 use crate::ids::PaneId;
-use crate::rates::RateChange;
-use crate::saving::Save;
+use crate::shell::exporting::Export;
+use crate::shell::rates::RateChange;
+use crate::shell::saving::Save;
+use crate::shell::timeline_command::TimelineCommand;
 use crate::theme::Theme;
-use crate::timeline_command::TimelineCommand;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_protocol::id::ReplicaId;

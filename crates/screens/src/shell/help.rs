@@ -3,10 +3,11 @@
 use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext};
 use crate::shell::front_end::FrontEnd;
+use crate::shell::glossary;
 use crate::shell::line::Line;
 use crate::shell::row::{Row, When};
 use crate::shell::table::TOPICS;
-use crate::{glossary, text};
+use crate::text;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session;
 

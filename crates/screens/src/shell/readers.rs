@@ -1,13 +1,13 @@
 //! Reads the arguments that need more than a line in the table.
 
-use crate::exporting::Export;
 use crate::ids::{PaneId, Screen};
-use crate::saving::Save;
 use crate::shell::action::Action;
 use crate::shell::arguments::{ArgumentError, Arguments};
+use crate::shell::exporting::Export;
 use crate::shell::row::Row;
+use crate::shell::saving::Save;
+use crate::shell::timeline_command::{Destination, TimelineCommand};
 use crate::theme::Theme;
-use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::control::cluster::ProposedOperation;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::what_if::StepChange;

@@ -7,7 +7,7 @@ use crate::keys::KeyBindings;
 use crate::shell::action::Action;
 use crate::shell::arguments::{ArgumentError, Arguments};
 use crate::shell::tab::Completer;
-use crate::usage::CommandUsage;
+use crate::shell::usage::CommandUsage;
 use epaxos_core::script::grammar::ScriptCommand;
 
 /// A command.

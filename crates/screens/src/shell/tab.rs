@@ -1,8 +1,8 @@
 //! What Tab offers for the arguments of each command.
 
-use crate::exporting::ExportFormat;
 use crate::ids::Screen;
-use crate::rates::rates;
+use crate::shell::exporting::ExportFormat;
+use crate::shell::rates::rates;
 use crate::theme::Theme;
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;

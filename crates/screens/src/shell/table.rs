@@ -7,8 +7,8 @@ use crate::command::{LogKey, Movement, UiCommand as Key};
 use crate::ids::{PaneId, Screen};
 use crate::shell::action::{Action, Onward};
 use crate::shell::row::{Needs, Row, When};
+use crate::shell::timeline_command::TimelineCommand as Time;
 use crate::shell::{readers, tab};
-use crate::timeline_command::TimelineCommand as Time;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::StepCount;
 

@@ -2,7 +2,7 @@
 
 use crate::context::{Context, Severity};
 use crate::effect::UiEffect;
-use crate::timeline_command::{Destination, TimelineCommand};
+use crate::shell::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::link;

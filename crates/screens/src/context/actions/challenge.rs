@@ -3,7 +3,7 @@
 use crate::command::UiCommand;
 use crate::context::challenge::ActiveChallenge;
 use crate::context::{Context, Navigation, Severity};
-use crate::rates::PRESENTATION_RATE;
+use crate::shell::rates::PRESENTATION_RATE;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::replay_step::ReplayStep;

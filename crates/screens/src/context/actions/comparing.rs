@@ -2,8 +2,8 @@
 
 use crate::area;
 use crate::context::Context;
+use crate::shell::timeline_command::TimelineCommand;
 use crate::text;
-use crate::timeline_command::TimelineCommand;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::compare::{Comparison, ComparisonRow, compare};
 use epaxos_core::timeline::tree::BranchId;

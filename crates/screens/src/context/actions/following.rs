@@ -1,7 +1,7 @@
 //! Holds and releases the views, by the rule of [`Following`].
 
+use crate::context::following::Following;
 use crate::context::{Context, Navigation};
-use crate::following::Following;
 use epaxos_protocol::instance::Phase;
 
 impl Context {

@@ -3,7 +3,7 @@
 use crate::context::jobs::{AfterSeek, BackgroundJob, BranchAdvance};
 use crate::context::replay::Replay;
 use crate::context::{Context, Severity};
-use crate::timeline_command::TimelineCommand;
+use crate::shell::timeline_command::TimelineCommand;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::free_run::{self, FREE_RUN_MAX};
 use epaxos_core::control::stepwise::{Stepwise, deliver_with_faults};

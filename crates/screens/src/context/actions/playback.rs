@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::command::UiCommand;
 use crate::context::player::Ahead;
 use crate::context::{Context, Severity};
-use crate::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
+use crate::shell::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::DupTarget;

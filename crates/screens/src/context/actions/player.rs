@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
-use crate::rates::RateChange;
+use crate::shell::rates::RateChange;
 use epaxos_core::script::grammar::ScriptCommand;
 
 impl Context {

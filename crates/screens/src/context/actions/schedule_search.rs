@@ -7,7 +7,7 @@ use crate::context::checks::Checks;
 use crate::context::schedule_search::ActiveSearch;
 use crate::context::{Context, Severity};
 use crate::effect::UiEffect;
-use crate::timeline_command::TimelineCommand;
+use crate::shell::timeline_command::TimelineCommand;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;

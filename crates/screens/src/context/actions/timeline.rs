@@ -2,13 +2,13 @@
 //! replay. Meanwhile, the live cluster continues or stays paused. Commands act on the replay.
 
 use crate::context::checks::Checks;
+use crate::context::following::Following;
 use crate::context::jobs::AfterSeek;
 use crate::context::player::Ahead;
 use crate::context::replay::{LiveState, Replay};
 use crate::context::selection::Selection;
 use crate::context::timers::Timers;
 use crate::context::{Context, Navigation, Severity};
-use crate::following::Following;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
 use epaxos_core::observe::count::counted;

@@ -1,7 +1,7 @@
 //! Executes the commands that the user types at the prompt, as far as they concern the shared state.
 
 use crate::context::{Context, Navigation, Severity};
-use crate::glossary;
+use crate::shell::glossary;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::why::QuestionSubject;
 use epaxos_core::script::words::StepCount;

@@ -4,11 +4,11 @@ use ratatui::layout::{Position, Rect, Size};
 
 use crate::context::Context;
 use crate::draw::phases::kind_style;
+use crate::graph::shapes::Shape;
 use crate::panes::cluster::labels::{answered_command, wordings};
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::Marker;
-use crate::shapes::Shape;
 use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_protocol::id::MessageId;

@@ -8,9 +8,9 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::Line;
 
 use crate::command::{Movement, UiCommand};
+use crate::context::following::Following;
 use crate::context::{Context, Severity};
 use crate::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
-use crate::following::Following;
 use crate::graph::geometry::point;
 use crate::graph::order::InstanceOrder;
 use crate::graph::paint::{as_text, paint};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use crate::following::Following;
+use crate::context::following::Following;
 use crate::list::ListState;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::fields::EventFields;

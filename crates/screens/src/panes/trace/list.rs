@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::following::Following;
+use crate::context::following::Following;
 use crate::list::ListState;
 use crate::pane::ListFilter;
 use epaxos_core::observe::fields::EventFields;

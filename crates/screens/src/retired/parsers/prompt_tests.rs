@@ -1,8 +1,8 @@
 //! Tests of the released parser of the prompt.
 
 use super::*;
-use crate::exporting::{Export, ExportFormat};
 use crate::ids::Screen;
+use crate::shell::exporting::{Export, ExportFormat};
 use crate::theme::Theme;
 use epaxos_core::export::Format;
 use epaxos_protocol::id::ReplicaId;

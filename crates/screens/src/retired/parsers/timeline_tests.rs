@@ -1,7 +1,7 @@
 //! Tests of the released parser for time travel.
 
 use super::*;
-use crate::timeline_command::Destination;
+use crate::shell::timeline_command::Destination;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;

@@ -91,7 +91,7 @@ pub(crate) fn has(word: &str) -> bool {
 /// The title that stands for every pane.
 const ALL: &str = "all panes";
 
-const SOURCE: &str = include_str!("../assets/glossary.txt");
+const SOURCE: &str = include_str!("../../assets/glossary.txt");
 
 #[cfg(test)]
 mod tests {

@@ -1,6 +1,6 @@
 //! The files for pictures of the screen.
 
-use crate::exporting::unquoted;
+use crate::shell::exporting::unquoted;
 
 /// A request to save a picture of the screen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

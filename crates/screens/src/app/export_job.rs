@@ -1,7 +1,7 @@
 //! Prepares the text of an exported file.
 
 use crate::app::App;
-use crate::exporting::ExportFormat;
+use crate::shell::exporting::ExportFormat;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::export::{Format, export, html, space_time};
 use epaxos_core::timeline::tree::{BranchId, RunTree};

@@ -1,15 +1,15 @@
 //! The released form of a parsed line. The monitor reads lines with the table in `shell`.
 
 use crate::command::UiCommand;
-use crate::exporting::Export;
-use crate::saving::Save;
+use crate::shell::exporting::Export;
+use crate::shell::saving::Save;
+use crate::shell::timeline_command::TimelineCommand;
 use crate::theme::Theme;
-use crate::timeline_command::TimelineCommand;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::id::ReplicaId;
 
 pub use crate::retired::parsers::{explain, help, names, parse, usages};
-pub use crate::usage::CommandUsage;
+pub use crate::shell::usage::CommandUsage;
 
 /// A parsed line.
 #[derive(Clone, Debug, PartialEq, Eq)]
