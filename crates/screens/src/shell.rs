@@ -1,7 +1,7 @@
 //! The commands of the prompt. Each has one [`row`] in the [`table`], which serves typing, pasting, clicks,
 //! key files, `help`, Tab, the palette, the web page and the plain monitor.
 //!
-//! A row reads the [`arguments`] of a [`line`], and returns an [`action`]. `app/lines.rs` executes that.
+//! A row reads the [`arguments`] of a line, and returns an [`action`]. `app/lines.rs` executes that.
 
 pub mod action;
 pub mod arguments;

@@ -85,7 +85,7 @@ impl Context {
             }
             _ if !self.has_real_time() => return false,
             ScriptCommand::Run if has_next && self.ahead() == Ahead::RecordedSteps => {
-                self.start_playback()
+                self.start_playback();
             }
             ScriptCommand::Run if is_main => self.notify(self.showing().end(), Severity::Plain),
             ScriptCommand::Pause if self.playback.on => self.playback.on = false,
