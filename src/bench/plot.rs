@@ -23,6 +23,7 @@ const MEASURED: RGBColor = RGBColor(0, 114, 178);
 const LABELS: (&str, u32) = ("sans-serif", 16);
 
 /// Draws the commit latencies of each site as a group of bars.
+#[deprecated(note = "the command `bench` writes this plot")]
 pub fn sites(report: &WideAreaReport) -> Result<String> {
     sites_under(report, &format!("{}% conflicts", report.conflict))
 }

@@ -61,6 +61,7 @@ impl GradeReport {
 
     /// Returns why the replicas failed the scenario, in one line: the first expectation that did not
     /// hold, the error that stopped the scenario, and the first violation.
+    #[deprecated(note = "read the fields of the report")]
     pub fn reason(&self) -> Option<String> {
         self.reason_by("line")
     }

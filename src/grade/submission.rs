@@ -27,6 +27,7 @@ pub struct Submission {
 /// Returns the submissions in a folder, by name: one for each folder in it, except hidden ones. An
 /// archive without such a folder is a submission that cannot start. `line` starts a replica in the folder
 /// of a submission. Without it, the program [`PROGRAM`] in or below that folder does.
+#[deprecated(note = "the command `grade` reads a class")]
 pub fn submissions_in(folder: &Path, line: Option<&OsStr>) -> io::Result<Vec<Submission>> {
     let found = Submissions::of(Inbox::read(folder, &[], None)?, line, None);
     Ok(found.rows.into_iter().map(|(submission, _)| submission).collect())

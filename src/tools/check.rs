@@ -117,6 +117,7 @@ const CHECKED_AT_END: [Property; 3] =
 
 impl CheckReport {
     /// Checks a history of clients for linearizability.
+    #[deprecated(note = "use `CheckReport::of_history_from`")]
     pub fn of_history(history: ClientHistory) -> Self {
         Self::of_history_from(history, None)
     }

@@ -352,11 +352,13 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns the number of undecided instances whose commands this replica knows.
+    #[deprecated(note = "count the instances of the durable state")]
     pub fn undecided_count(&self) -> usize {
         self.conflicts.undecided_count()
     }
 
     /// Returns whether a committed instance waits for the decision of another one.
+    #[deprecated(note = "the event `Blocked` reports this")]
     pub fn is_blocked(&self) -> bool {
         self.execution.pending() > 0
     }

@@ -76,6 +76,7 @@ impl Threshold {
     pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns the name used in options and recordings.
+    #[deprecated(note = "convert the threshold with `into`")]
     pub fn name(self) -> &'static str {
         self.into()
     }

@@ -43,6 +43,7 @@ pub fn for_file(name: &str, buffer: &Buffer, theme: Theme) -> String {
 
 /// Gives each cell the colours that it has in an SVG file, for a front end without colours of its own. The
 /// background of the whole picture stays [`Color::Reset`].
+#[deprecated(note = "`picture::svg` resolves the colours")]
 pub fn resolve_colors(buffer: &mut Buffer, theme: Theme) {
     let colors = SvgColors::of(theme);
     for cell in &mut buffer.content {

@@ -183,6 +183,7 @@ impl Attempt {
     }
 
     /// Returns the output of a command, such as `why`, without changing the attempt.
+    #[deprecated(note = "use `explain` with the view of the attempt")]
     pub fn ask(&self, command: &ScriptCommand) -> Result<Vec<String>, String> {
         Session::default().perform(&mut self.cluster.clone(), command)
     }

@@ -61,6 +61,7 @@ impl Gate {
     }
 
     /// Returns whether the gate forwards every message unchanged.
+    #[deprecated(note = "use `NetworkConditions::is_open`")]
     pub fn is_open(&self) -> bool {
         self.open
     }

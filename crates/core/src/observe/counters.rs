@@ -324,6 +324,7 @@ impl Counters {
     }
 
     /// Returns the number of messages received.
+    #[deprecated(note = "add up `receives`")]
     pub fn receives_total(&self) -> u64 {
         self.receives.iter().sum()
     }
@@ -331,6 +332,7 @@ impl Counters {
     /// Returns the share of instances led here that were committed on the fast path, from 0 to 1.
     /// None before the first commit.
     #[expect(clippy::cast_precision_loss, reason = "a share is shown to a few digits")]
+    #[deprecated(note = "use `fasts` and `slows`")]
     pub fn fast_share(&self) -> Option<f64> {
         let all = self.fasts + self.slows;
         (all > 0).then(|| self.fasts as f64 / all as f64)

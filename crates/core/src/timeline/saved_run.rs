@@ -36,6 +36,7 @@ impl SavedRun {
     pub const STEPS_MAX: u64 = 20_000;
 
     /// Returns whether a saved run would reach the last step of the cluster.
+    #[deprecated(note = "read `ended` of the main branch")]
     pub fn is_complete(tree: &RunTree) -> bool {
         tree.main().ended.is_none()
     }

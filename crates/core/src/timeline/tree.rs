@@ -321,6 +321,7 @@ impl RunTree {
     }
 
     /// Whether one of the [`forks`](Self::forks) of a branch is at this position.
+    #[deprecated(note = "use `RunTree::forks`")]
     pub fn is_left_at(&self, id: BranchId, at: u64) -> bool {
         self.branches.len() > 1 && self.forks(id).binary_search(&at).is_ok()
     }

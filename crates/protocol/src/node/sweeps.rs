@@ -52,6 +52,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Proposes a forced sweep, unless one of its sweeps is open. All replicas must be able to execute it.
     #[doc(hidden)]
+    #[deprecated(note = "a node proposes its sweeps by itself")]
     pub fn force_sweep(&mut self, now: Time) {
         if self.can_sweep() {
             self.sweep(now, Command::forced_sweep);

@@ -75,6 +75,7 @@ impl<M: StateMachine> DurableStore<M> {
     }
 
     /// Applies the commands of an instance, with the default thresholds.
+    #[deprecated(note = "use `DurableStore::execute_with`")]
     pub fn execute(&mut self, payload: &Payload, rules: &Rules) {
         self.execute_with(payload, rules, &Thresholds::default());
     }

@@ -70,6 +70,7 @@ impl Replica<Store> {
     }
 
     /// Returns how many of these bytes two forced sweeps would free. Reads all records.
+    #[deprecated(note = "a node proposes its sweeps by itself")]
     pub fn sweepable_bytes(&self) -> u64 {
         self.store.requests.remembered().sweepable(|key| self.machine().get(key).is_some())
     }

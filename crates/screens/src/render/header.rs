@@ -539,6 +539,7 @@ fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
 }
 
 /// Returns the screen whose tab is at a column.
+#[deprecated(note = "the tabs are among the offers of `render`")]
 pub fn tab_at(shown: Screen, x: u16, area: Rect, cx: &Context) -> Option<Screen> {
     let mut start = usize::from(area.x) + 1;
     for (screen, tab) in tabs(shown, area, cx) {

@@ -42,6 +42,7 @@ pub struct Layout {
 
 impl Layout {
     /// Computes the layout of `area`.
+    #[deprecated(note = "use `Screens::layout_of`")]
     pub fn of(area: Rect, request: LayoutRequest) -> Self {
         let narration = if request.presenting { narration_rows(area, request.screen) } else { 0 };
         Self::with_needs(area, request, LessonNeeds::NONE, Words { narration, message: 1 })

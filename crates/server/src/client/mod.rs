@@ -109,6 +109,7 @@ impl NamedClient {
     /// had the same identity and number. A new client whose identity may have been used before therefore
     /// starts above all earlier numbers, for example with the current time in microseconds.
     #[must_use]
+    #[deprecated(note = "use `NamedClient::propose_as` to choose a number")]
     pub fn numbering_from(self, number: u64) -> Self {
         Self { next: Arc::new(AtomicU64::new(number)), ..self }
     }

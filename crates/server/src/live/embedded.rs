@@ -134,6 +134,7 @@ impl EmbeddedCluster {
 
     /// Returns the number of messages of a replica that were discarded before they reached their
     /// receiver.
+    #[deprecated(note = "the events of the cluster report each lost message")]
     pub fn lost(&self, replica: ReplicaId) -> u64 {
         self.replicas[&replica].lost.load(Ordering::Relaxed)
     }

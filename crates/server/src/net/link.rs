@@ -304,6 +304,7 @@ impl LinkWriter {
     /// Makes every message contain its commands, for peers that may not support references to
     /// earlier commands.
     #[must_use]
+    #[deprecated(note = "a link decides by the features of its peer")]
     pub fn without_dictionary(self) -> Self {
         Self { always_full: true, ..self }
     }

@@ -189,6 +189,7 @@ async fn sleep_after_any<T>(
 
 /// Makes the operating system close future connections to `listener` whose remote end is dead. They
 /// inherit the setting.
+#[deprecated(note = "the server sets this for each connection")]
 pub fn enable_keep_alive(listener: &tokio::net::TcpListener, distance: Distance) -> io::Result<()> {
     if distance == Distance::SameProcess { Ok(()) } else { watch(&SockRef::from(listener)) }
 }

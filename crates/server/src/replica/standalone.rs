@@ -104,6 +104,7 @@ impl Standalone {
     }
 
     /// Returns the configuration of the cluster.
+    #[deprecated(note = "keep the configuration that has started the replica")]
     pub fn config(&self) -> &ClusterConfig {
         &self.config
     }

@@ -107,6 +107,7 @@ impl CheckpointWriter<'_> {
 }
 
 /// Reads a checkpoint with this number of parts. `options` are those of the replica.
+#[deprecated(note = "`ReplicaStorage` reads its checkpoint")]
 pub fn read(
     file: &RecordFile,
     parts: u64,

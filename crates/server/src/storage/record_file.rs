@@ -102,6 +102,7 @@ impl RecordFile {
     }
 
     /// Returns the owner of the file, or `None` if the file is empty.
+    #[deprecated(note = "use `RecordFile::owner_and_version`")]
     pub fn owner(&self) -> Result<Option<StorageIdentity>, StorageCause> {
         Ok(self.owner_and_version()?.map(|(owner, _)| owner))
     }

@@ -119,6 +119,7 @@ impl ReplicaStorage {
     }
 
     /// Opens the existing folder of any replica. Migrates files of an earlier version.
+    #[deprecated(note = "use `ReplicaStorage::open`")]
     pub fn open_existing(path: &Path) -> Result<Self, StorageError> {
         let opened = folder::open(path, true).and_then(|media| Self::read(path, media)?.writable());
         opened.map_err(|cause| StorageError { path: path.to_owned(), cause })

@@ -80,6 +80,7 @@ impl Responder {
     }
 
     /// Sends the answer, if the client still waits.
+    #[deprecated(note = "the event loop of a replica answers its clients")]
     pub fn answer(self, outcome: Outcome) {
         self.answer_with(outcome, None);
     }
