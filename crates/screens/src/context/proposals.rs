@@ -211,10 +211,9 @@ impl Proposals {
 
     /// Returns the new answers. `view` is that of the live cluster.
     pub fn take_answers(&mut self, view: &View) -> Vec<Answered> {
-        mem::take(&mut self.answered)
-            .into_iter()
-            .map(|answered| answered.completed_by(view))
-            .collect()
+        let mut answers = mem::take(&mut self.answered);
+        find_proposals(&mut answers, view);
+        answers
     }
 
     /// Whether a command belongs to the latest request that lacks an answer.
@@ -257,41 +256,45 @@ impl Answered {
         Self { answer, number: None, operation: None, instance: None }
     }
 
-    /// Looks for an unknown proposal in the latest steps, and then among the open instances.
-    pub fn completed_by(mut self, view: &View) -> Self {
-        if self.operation.is_some() {
-            return self;
-        }
-        let is_own = |command: &&Command| command.request == self.answer.request;
-        let effects =
-            view.log.iter().rev().take(SEARCHED_STEPS).flat_map(|entry| &entry.step.effects);
-        let in_steps = effects.filter_map(|effect| match (effect, effect.event()) {
-            (Effect::Reply(reply), _) => Some((std::slice::from_ref(&reply.command), None)),
-            (_, Some(Event::Proposed { instance, commands, .. })) => {
-                Some((&commands[..], Some(*instance)))
-            }
-            (_, Some(Event::HeldBack { commands, .. })) => Some((&commands[..], None)),
-            _ => None,
-        });
-        let in_instances = view.replicas.iter().flat_map(|replica| {
-            replica
-                .open
-                .iter()
-                .filter_map(|id| Some((replica.instance(*id)?.payload.commands(), Some(*id))))
-        });
-        let mut places = in_steps.chain(in_instances);
-        if let Some((command, instance)) =
-            places.find_map(|(commands, instance)| Some((commands.iter().find(is_own)?, instance)))
-        {
-            self.operation = Some(command.operation.clone());
-            self.instance = instance;
-        }
-        self
-    }
-
     /// Returns the operation, or else the ID of the request.
     pub fn name(&self) -> String {
         self.operation.as_ref().map_or_else(|| self.answer.request.to_string(), ToString::to_string)
+    }
+}
+
+/// Looks for the unknown proposals of answers in the latest steps, and then among the open instances.
+pub(super) fn find_proposals(answers: &mut [Answered], view: &View) {
+    // A request and its retry have one ID.
+    let mut unknown: BTreeMap<RequestId, Vec<&mut Answered>> = BTreeMap::new();
+    for answered in answers.iter_mut().filter(|answered| answered.operation.is_none()) {
+        unknown.entry(answered.answer.request.clone()).or_default().push(answered);
+    }
+    let effects = view.log.iter().rev().take(SEARCHED_STEPS).flat_map(|entry| &entry.step.effects);
+    let in_steps = effects.filter_map(|effect| match (effect, effect.event()) {
+        // Only a failure needs its instance, and has no reply.
+        (Effect::Reply(reply), _) => Some((std::slice::from_ref(&reply.command), None)),
+        (_, Some(Event::Proposed { instance, commands, .. })) => {
+            Some((&commands[..], Some(*instance)))
+        }
+        (_, Some(Event::HeldBack { commands, .. })) => Some((&commands[..], None)),
+        _ => None,
+    });
+    let in_instances = view.replicas.iter().flat_map(|replica| {
+        replica
+            .open
+            .iter()
+            .filter_map(|id| Some((replica.instance(*id)?.payload.commands(), Some(*id))))
+    });
+    let mut places = in_steps.chain(in_instances);
+    while !unknown.is_empty()
+        && let Some((commands, instance)) = places.next()
+    {
+        for command in commands {
+            for answered in unknown.remove(&command.request).unwrap_or_default() {
+                answered.operation = Some(command.operation.clone());
+                answered.instance = instance;
+            }
+        }
     }
 }
 

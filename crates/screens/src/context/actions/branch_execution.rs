@@ -2,7 +2,7 @@
 
 use crate::context::jobs::BranchAdvance;
 use crate::context::player::Ahead;
-use crate::context::proposals::Answered;
+use crate::context::proposals::{Answered, find_proposals};
 use crate::context::showing::Showing;
 use crate::context::{Context, Severity};
 use epaxos_core::control::cluster::Cluster;
@@ -157,8 +157,10 @@ impl Context {
             }
         }
         self.report_violation();
-        for answer in answers {
-            self.show_answer(&Answered::unknown(answer).completed_by(&self.view), true);
+        let mut answers: Vec<_> = answers.into_iter().map(Answered::unknown).collect();
+        find_proposals(&mut answers, &self.view);
+        for answered in &answers {
+            self.show_answer(answered, true);
         }
     }
 }
