@@ -124,6 +124,15 @@ impl Query {
         self.terms.iter().any(|term| matches!(term.test, Test::Key(_)))
     }
 
+    /// Returns the replicas that a match must involve.
+    pub(crate) fn replicas(&self) -> impl Iterator<Item = ReplicaId> {
+        self.terms.iter().filter(|term| !term.negated).filter_map(|term| match term.test {
+            Test::Replica(id) | Test::From(id) | Test::To(id) | Test::Leader(id) => Some(id),
+            Test::Instance(id) => Some(id.replica),
+            _ => None,
+        })
+    }
+
     /// Returns an equivalent query without terms about entry numbers, for all entries from number
     /// `len` on. None if no such query exists, or if it would never match.
     pub fn without_entries(&self, len: EntryId) -> Option<Self> {

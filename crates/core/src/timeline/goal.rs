@@ -166,9 +166,9 @@ impl Goal {
         Some(format!("\"{word}\" names no event; for a conflict, search for path=slow"))
     }
 
-    /// Returns the replicas that lead the named instances.
+    /// Returns the replicas that the goal needs, also as leaders of instances.
     pub fn replicas(&self) -> impl Iterator<Item = ReplicaId> {
-        self.phases.iter().map(|(id, _)| id.replica)
+        self.phases.iter().map(|(id, _)| id.replica).chain(self.query.replicas())
     }
 }
 

@@ -50,6 +50,7 @@ impl Showing {
     pub fn end(self) -> &'static str {
         match self {
             Self::Challenge | Self::Solution => "this is the end of the solution",
+            // Only the branch of a lesson ends. The user's own ones go on.
             Self::Lesson(_) | Self::Branch => {
                 "the lesson waits here; branch continues its run in the simulator"
             }

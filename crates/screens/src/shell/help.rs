@@ -122,7 +122,10 @@ pub fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
         Some(usage) => vec![format!("{}: {}", usage.line(), usage.about)],
         None => ScriptCommand::explain(name).unwrap_or_default(),
     };
-    lines.extend(row.key_command().map(|command| format!("{name}: {}", keys.about(command))));
+    let of_key = row.key_command().map(|command| keys.about(command));
+    lines.extend(
+        of_key.filter(|about| *about != row.usage.about).map(|about| format!("{name}: {about}")),
+    );
     lines.extend(row.example().map(|line| format!("For example: {line}")));
     if !row.aliases.is_empty() {
         lines.push(format!("Other names: {}", row.aliases.join(", ")));

@@ -117,7 +117,16 @@ impl Line {
 
 /// Returns why a valid line may not do what the user means.
 pub fn warning(line: &str) -> Option<String> {
-    TypedLine::parse(line).ok()??.warning
+    if let Ok(typed) = TypedLine::parse(line) {
+        return typed?.warning;
+    }
+    // In `what-if drop #2`, the step begins a comment.
+    let words = TypedLine::without_comment(line).split_whitespace().count();
+    let comment = line.split_whitespace().nth(words)?;
+    let is_step = comment.strip_prefix('#')?.parse::<u64>().is_ok();
+    is_step.then(|| {
+        format!("{comment} begins a comment here; a step comes directly after the command")
+    })
 }
 
 /// Removes the sign that the palette, the lessons and the hints put before a command.

@@ -20,10 +20,9 @@ pub fn observer(line: &mut Arguments) -> Read {
 }
 
 pub fn back(line: &mut Arguments) -> Read {
-    let count = line.text();
+    let Some(count) = line.word()? else { return Ok(Action::Back(1)) };
     match count.parse() {
         Ok(count @ 1..) => Ok(Action::Back(count)),
-        _ if count.is_empty() => Ok(Action::Back(1)),
         _ if count.starts_with('#') => {
             Err(format!("back counts steps; did you mean goto {count}?").into())
         }

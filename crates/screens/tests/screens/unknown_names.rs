@@ -50,6 +50,8 @@ const FORMS: &[&str] = &[
     "what-if #1 add 'put x 2' @R1",
     "what-if #1 swap",
     "find phase(R0.0)=noop",
+    "find kind=Accept from=R0",
+    "until instance=R0.0",
     "until phase(R0.0)=committed",
 ];
 
@@ -119,13 +121,14 @@ fn check_mode(seed: u64, share: usize) {
     for (line, has_form) in lines.into_iter().step_by(share) {
         println!("seed {seed}, {mode}: {line}");
         user.app.context.feedback.message = None;
+        let before = user.app.context.timeline.position();
         user.send(ScreenEvent::Paste(format!("# a comment\n{line}\n")));
         let is_explained = refusal(&user).is_some() || user.app.overlay.is_some();
         let message = &user.app.context.feedback.message;
         let screen = user.text();
         assert!(is_explained || message.is_some() || !has_form, "no sentence\n{screen}");
         // Names of branches and files, texts and rules for later messages may be anything.
-        if !is_explained || mode == "demo" {
+        if !is_explained || mode == "demo" || user.app.context.timeline.position() != before {
             user = in_mode(mode, way);
         }
     }
@@ -169,6 +172,24 @@ fn what_if_checks_the_replicas_of_the_changed_step() {
             let refusal = refusal_of(&format!("{before}; what-if #1 {change}"));
             assert_eq!(refusal, "unknown replica R5; the cluster has R0 to R4");
         }
+    }
+}
+
+#[test]
+fn a_goal_checks_its_replicas() {
+    for line in ["find from=R6", "find instance=R6.0", "until to=R6", "until phase(R6.0)=noop"] {
+        assert_eq!(refusal_of(line), "unknown replica R6; the cluster has R0 to R4");
+    }
+}
+
+#[test]
+fn a_step_that_begins_a_comment_gets_a_warning() {
+    for (line, warns) in
+        [("what-if drop #2", true), ("what-if #2 drop", false), ("goto #2 # early", false)]
+    {
+        let mut user = person(ScriptedCluster::conflict());
+        go(&mut user, line);
+        assert_eq!(user.app.context.feedback.warning.is_some(), warns, "{line}");
     }
 }
 

@@ -42,6 +42,7 @@ impl Context {
                 self.compare(one.as_deref(), other.as_deref())?;
             }
             TimelineCommand::Find(goal) => self.find(goal)?,
+            // Only the released parser returns this form.
             TimelineCommand::Until(words) => self.execute_until(Goal::parse(&words)?)?,
             TimelineCommand::Cancel => self.cancel()?,
             TimelineCommand::Token => self.feedback.effects.push(UiEffect::CopyToken),
