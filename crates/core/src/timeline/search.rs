@@ -110,7 +110,8 @@ pub enum SearchOutcome {
 struct SearchState {
     replicas: Replicas,
     flights: Vec<Envelope>,
-    fingerprints: Vec<u64>,
+    /// `None` after a step of the replica. Most repeated and random steps need no new one.
+    fingerprints: Vec<Option<u64>>,
     /// How many duplicates of each message exist.
     copies: BTreeMap<(ReplicaId, u64), u32>,
     proposer: Proposer,
@@ -358,7 +359,7 @@ impl SearchState {
             .iter()
             .map(|it| ((it.id.sender, it.id.number), copies(it.id, cluster.in_flight())));
         Self {
-            fingerprints: replicas.hosts().map(Restartable::fingerprint).collect(),
+            fingerprints: replicas.hosts().map(|_| None).collect(),
             copies: copies.collect(),
             proposer: cluster.proposer().clone(),
             now: cluster.now(),
@@ -370,8 +371,9 @@ impl SearchState {
 
     /// Returns a hash that is equal for states with the same possible futures. Messages count by
     /// their content, not by their names.
-    fn hash(&self) -> u64 {
+    fn hash(&mut self) -> u64 {
         use std::hash::{DefaultHasher, Hash, Hasher};
+        self.complete_fingerprints();
         let message = |envelope: &Envelope| {
             let mut hasher = DefaultHasher::new();
             (envelope.id.sender, envelope.to, envelope.epoch, &envelope.message).hash(&mut hasher);
@@ -381,6 +383,12 @@ impl SearchState {
         let mut hasher = DefaultHasher::new();
         (&self.fingerprints, flights).hash(&mut hasher);
         hasher.finish()
+    }
+
+    fn complete_fingerprints(&mut self) {
+        for (fingerprint, host) in self.fingerprints.iter_mut().zip(self.replicas.hosts()) {
+            fingerprint.get_or_insert_with(|| host.fingerprint());
+        }
     }
 
     fn all(&self) -> impl Iterator<Item = ReplicaId> + use<> {
@@ -470,6 +478,8 @@ impl SearchState {
         for action in actions {
             state.perform(action);
         }
+        // Each successor would compute them again.
+        state.complete_fingerprints();
         state
     }
 
@@ -519,7 +529,7 @@ impl SearchState {
         };
         let step = self.replicas.apply(id, input, self.now);
         self.entries += 1;
-        self.fingerprints[id.index()] = self.replicas.host(id).fingerprint();
+        self.fingerprints[id.index()] = None;
         for effect in &step.effects {
             if let Effect::Send(envelope) = effect {
                 self.flights.push(envelope.clone());

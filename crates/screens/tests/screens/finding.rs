@@ -119,6 +119,19 @@ fn a_condition_that_already_holds_starts_no_search() {
 }
 
 #[test]
+fn a_search_in_vain_names_its_limit_and_a_better_goal() {
+    let mut user = User::conflict(LARGE);
+    let advice = "\"conflict\" names no event; for a conflict, search for path=slow";
+    command(&mut user, "find conflict");
+    let said = |user: &User| user.app.context.feedback.message.clone().expect("a message").0;
+    assert!(said(&user).ends_with(advice), "{}", said(&user));
+    let (_, cancelled) = user.app.context.prepare_search().expect("an active search");
+    user.app.finish_search(&cancelled, Ok(epaxos_core::timeline::search::SearchOutcome::Nothing));
+    let end = "no schedule found for conflict: the search has reached its limit";
+    assert_eq!(said(&user), format!("{end}; {advice}"));
+}
+
+#[test]
 fn until_stops_when_its_condition_holds() {
     let held = ["pause", "put x 1 @R0", "put x 2 @R4"];
     let mut user = User::with(ScriptedCluster::after(&held), LARGE);
