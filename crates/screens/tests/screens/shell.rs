@@ -302,6 +302,10 @@ fn long_a_typed_line_does_what_it_says_and_nothing_else() {
         }
         let (mut pasted, _) = somewhere(seed);
         pasted.app.mode = Mode::Prompt;
+        // The first typed letter ends the demo, and the charts mark that moment.
+        if pasted.app.context.is_in_demo() {
+            pasted.send(ScreenEvent::Paste(String::new()));
+        }
         pasted.wait(gap * line.len() as u64);
         paste(&mut pasted, line);
         let typed = outcome(typed);
