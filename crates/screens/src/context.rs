@@ -90,6 +90,7 @@ use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::id::ReplicaId;
 
 pub use crate::context::actions::comparing;
 pub use crate::context::feedback::{Feedback, Navigation, Severity};
@@ -259,6 +260,11 @@ impl Context {
     /// Returns the number of replicas, with joining and removed ones.
     pub fn replicas(&self) -> usize {
         self.view.replicas.len()
+    }
+
+    /// Returns the replica with the highest ID. Another position of the run may have fewer replicas.
+    pub(crate) fn last_replica(&self) -> ReplicaId {
+        ReplicaId::from_index(self.replicas() - 1)
     }
 
     /// Whether the demo runs.

@@ -89,7 +89,7 @@ impl Pane for ClusterPane {
             self.topology.clone_from(topology);
         }
         self.selected = self.selected.min(cx.replicas() - 1);
-        self.link.take_if(|link| link.from.max(link.to) > ReplicaId::from_index(cx.replicas() - 1));
+        self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
         self.picked.take_if(|id| cx.view.in_flight.get(*id).is_none());
         let moves = !place.area.is_empty() && !cx.settings.reduces_motion && cx.film().is_none();
         self.traffic.sync(cx.picture_clock().filter(|_| moves), cx);

@@ -157,8 +157,7 @@ impl Pane for FaultsPane {
     }
 
     fn sync(&mut self, _place: Placement, cx: &mut Context) {
-        let (LinkId { from, to }, last) =
-            (self.link_cell, ReplicaId::from_index(cx.replicas() - 1));
+        let (LinkId { from, to }, last) = (self.link_cell, cx.last_replica());
         self.link_cell = LinkId { from: from.min(last), to: to.min(last) };
     }
 

@@ -162,7 +162,7 @@ impl Pane for LogsPane {
 
 impl LogsPane {
     fn replica(&self, cx: &Context) -> ReplicaId {
-        self.chosen.unwrap_or(cx.selection.target).min(ReplicaId::from_index(cx.replicas() - 1))
+        self.chosen.unwrap_or(cx.selection.target).min(cx.last_replica())
     }
 
     /// Moves the selection through the current column. At its end, the selection follows again.

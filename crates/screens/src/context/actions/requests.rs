@@ -93,6 +93,8 @@ impl Context {
 
     fn on_report(&mut self, report: Report) {
         let executing = self.requests.executing();
+        // Nearly every report is an event, which completes no answer.
+        let may_answer = !matches!(report, Report::Event(_));
         if let Report::Event(ClusterEvent::Step(step)) = &report {
             self.requests.proposals.on_step(step, executing);
         }
@@ -120,7 +122,7 @@ impl Context {
             Report::Answer(answer) => self.requests.proposals.on_answer(answer, executing),
         }
         // Lines of text have the answers after the steps of their turn.
-        if self.front_end().has_screen() {
+        if may_answer && self.front_end().has_screen() {
             for answered in self.take_answers() {
                 self.show_answer(&answered, false);
             }

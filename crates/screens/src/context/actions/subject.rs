@@ -33,8 +33,7 @@ impl Context {
         };
         let is_typed =
             commands.iter().any(is_own) && std::mem::take(&mut self.subject.awaits_proposal);
-        let is_kept = self.demo.as_ref().is_some_and(Demo::tells_recovery);
-        let is_next = if self.selection.follow && !is_kept {
+        let is_next = if self.may_change_subject() {
             is_typed || self.clock.is_none() || self.is_stepping()
         } else {
             self.selection.instance.is_none()
@@ -45,6 +44,10 @@ impl Context {
         }
     }
 
+    fn may_change_subject(&self) -> bool {
+        self.selection.follow && !self.demo.as_ref().is_some_and(Demo::tells_recovery)
+    }
+
     /// Continues the story, and begins the next one when it is due.
     pub(crate) fn sync_subject(&mut self) {
         if self.is_stepping() {
@@ -53,8 +56,7 @@ impl Context {
         let now = self.picture_clock().unwrap_or_default();
         self.subject.is_picked &= self.selection.follow || self.is_elsewhere();
         let mut has_changed = self.subject.tell(&self.view, self.selection.instance, now);
-        if self.selection.follow
-            && !self.demo.as_ref().is_some_and(Demo::tells_recovery)
+        if self.may_change_subject()
             && self.clock.is_some()
             && !self.stands_still()
             && let Some(next) = self.subject.successor(&self.view, now)
