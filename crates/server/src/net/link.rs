@@ -430,17 +430,28 @@ impl LinkWriter {
             state: state.clone(),
         });
         *request.metadata_mut() = self.handshake.introduce(self.to).await;
-        if self.contact.is_some() && state.get() == HANDSHAKE {
+        // Without a handshake, messages are already on their way, and a probe may wait behind them.
+        let is_probed = self.contact.is_some() && state.get() == HANDSHAKE;
+        if is_probed {
             bulk::FLAG.set(request.metadata_mut());
         }
-        let answer =
-            ReplicaClient::new(channel.clone()).dispatch(request).await.map_err(|status| {
-                self.handshake.ended(self.to, &status);
-                match status.code() {
-                    Code::FailedPrecondition => OpenError::Rejected(reason(&status)),
-                    _ => OpenError::Other(reason(&status)),
-                }
-            })?;
+        let mut client = ReplicaClient::new(channel.clone());
+        let answer = tokio::select! {
+            biased;
+            answer = client.dispatch(request) => answer,
+            () = Box::pin(probes::stalled_handshake(&channel, &self.dialer)), if is_probed => {
+                abort.cancel();
+                let why = "the handshake has stalled, although a second connection works";
+                return Err(OpenError::Other(why.to_owned()));
+            }
+        };
+        let answer = answer.map_err(|status| {
+            self.handshake.ended(self.to, &status);
+            match status.code() {
+                Code::FailedPrecondition => OpenError::Rejected(reason(&status)),
+                _ => OpenError::Other(reason(&status)),
+            }
+        })?;
         let checked = self.handshake.check_answer(self.to, answer.metadata());
         checked.map_err(|error| OpenError::Rejected(error.to_string()))?;
         state.set(if bulk::FLAG.is_set(answer.metadata()) { BULK } else { OPEN });

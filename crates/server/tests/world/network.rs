@@ -41,6 +41,8 @@ pub struct Route {
     /// A lower bandwidth for the bytes of one side, first of the one that dials.
     throttles: [Option<u32>; 2],
     pub is_cut: bool,
+    /// For each side of a new connection, whether a proxy forwards none of its bytes.
+    pub wedges: [bool; 2],
 }
 
 impl Default for Route {
@@ -50,6 +52,7 @@ impl Default for Route {
             bytes_per_second: 1 << 30,
             throttles: [None; 2],
             is_cut: false,
+            wedges: [false; 2],
         }
     }
 }
@@ -209,7 +212,7 @@ impl Network {
             cut_since: None,
             stalled_until: Instant::now(),
             has_failed: [false; 2],
-            is_wedged: [false; 2],
+            is_wedged: state.route((from, to)).wedges,
             pipes: Default::default(),
         }));
         let interfaces = [from, to].map(|host| match from {

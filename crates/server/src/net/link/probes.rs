@@ -4,7 +4,8 @@
 //! ones use a second connection, the *bypass*.
 //!
 //! A proxy may keep a connection open and forward nothing, which TCP cannot detect. If the peer keeps answering on
-//! the bypass, but sends no [heartbeat](crate::net::bulk) on the stream, the stream has *stalled*.
+//! the bypass, but sends no [heartbeat](crate::net::bulk) on the stream, the stream has *stalled*. That can also happen
+//! during its handshake.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -56,42 +57,92 @@ pub(super) async fn keep_probing(
     opening: Duration,
     detector: &StallDetector,
 ) {
-    let bypass = Mutex::new(dialer.connect_lazy());
-    let ask_meanwhile = || async {
-        let mut bypass = bypass.lock().await;
+    let prober = Prober::new(Some(contact), channel, dialer, detector);
+    contact.pulse().clear();
+    contact.keep_probing(opening, || prober.probe()).await;
+}
+
+/// Completes when the handshake on `channel` has stalled.
+pub(super) async fn stalled_handshake(channel: &Channel, dialer: &Dialer) {
+    let detector = StallDetector::default();
+    let probing = async {
+        // Most handshakes end before this, and need no probe.
+        sleep(PROBE_INTERVAL).await;
+        let prober = Prober::new(None, channel, dialer, &detector);
+        loop {
+            prober.probe().await;
+            sleep(PROBE_INTERVAL).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        never = probing => never,
+        () = detector.stalled() => {}
+    }
+}
+
+/// The two connections on which a link probes its peer.
+struct Prober<'a> {
+    /// `None` until the peer has identified itself. The pulse of a stranger must not count.
+    contact: Option<&'a Contact>,
+    channel: &'a Channel,
+    bypass: Mutex<Channel>,
+    dialer: &'a Dialer,
+    detector: &'a StallDetector,
+}
+
+impl<'a> Prober<'a> {
+    fn new(
+        contact: Option<&'a Contact>,
+        channel: &'a Channel,
+        dialer: &'a Dialer,
+        detector: &'a StallDetector,
+    ) -> Self {
+        Self { contact, channel, bypass: Mutex::new(dialer.connect_lazy()), dialer, detector }
+    }
+
+    /// Completes when the peer has answered on the connection of the stream.
+    async fn probe(&self) {
+        let answer = tokio::select! {
+            biased;
+            answer = self.ask(self.channel) => answer,
+            never = self.ask_meanwhile() => never,
+        };
+        // An error of the peer shows that it runs, too. One of the transport also ends the stream.
+        if let Some(contact) = self.contact {
+            contact.pulse().record(&answer.unwrap_or_default());
+        }
+        self.detector.record_progress();
+    }
+
+    /// Probes on the bypass, for ever.
+    async fn ask_meanwhile(&self) -> Result<MetadataMap, Status> {
+        let mut bypass = self.bypass.lock().await;
         loop {
             sleep(PROBE_INTERVAL).await;
-            match timeout(USER_TIMEOUT, ask(contact, &bypass)).await {
+            match timeout(USER_TIMEOUT, self.ask(&bypass)).await {
                 Ok(Ok(answer)) => {
-                    contact.pulse().record(&answer);
-                    contact.record_message();
-                    detector.record_bypass();
+                    if let Some(contact) = self.contact {
+                        contact.pulse().record(&answer);
+                        contact.record_message();
+                    }
+                    self.detector.record_bypass();
                 }
                 Ok(Err(_)) => {}
                 // The bypass may have stalled too.
-                Err(_) => *bypass = dialer.connect_lazy(),
+                Err(_) => *bypass = self.dialer.connect_lazy(),
             }
         }
-    };
-    let probe = || async {
-        let answer = tokio::select! {
-            biased;
-            answer = ask(contact, channel) => answer,
-            never = ask_meanwhile() => never,
-        };
-        // An error of the peer shows that it runs, too. One of the transport also ends the stream.
-        contact.pulse().record(&answer.unwrap_or_default());
-        detector.record_progress();
-    };
-    contact.pulse().clear();
-    contact.keep_probing(opening, probe).await;
-}
+    }
 
-async fn ask(contact: &Contact, channel: &Channel) -> Result<MetadataMap, Status> {
-    let mut request = Request::new(HealthCheckRequest::default());
-    insert(request.metadata_mut(), pulse::KEY, "?");
-    let sent = Instant::now();
-    let (metadata, ..) = HealthClient::new(channel.clone()).check(request).await?.into_parts();
-    contact.pulse().claims().record_probe(sent.elapsed());
-    Ok(metadata)
+    async fn ask(&self, channel: &Channel) -> Result<MetadataMap, Status> {
+        let mut request = Request::new(HealthCheckRequest::default());
+        insert(request.metadata_mut(), pulse::KEY, "?");
+        let sent = Instant::now();
+        let (metadata, ..) = HealthClient::new(channel.clone()).check(request).await?.into_parts();
+        if let Some(contact) = self.contact {
+            contact.pulse().claims().record_probe(sent.elapsed());
+        }
+        Ok(metadata)
+    }
 }
