@@ -30,7 +30,7 @@
 //! | the members change | `draining`, `succession` | |
 //! | this replica has crashed | `restart`, `unstored`, `stored_state`, `durable_store` | |
 //!
-//! `image`, `extent`, `invariants` and `first_release` serve monitors, recordings and tests.
+//! `image`, `extent`, `invariants`, `deviations` and `first_release` serve monitors, recordings and tests.
 
 mod accept;
 mod ballots;
@@ -38,6 +38,7 @@ mod catch_up;
 mod commit;
 mod contention;
 mod copy;
+mod deviations;
 mod draft;
 mod draining;
 mod durable_store;
@@ -69,6 +70,8 @@ mod validation;
 
 pub(crate) use self::contention::Contention;
 pub use self::copy::{CopyOrder, CopySize};
+#[doc(hidden)]
+pub use self::deviations::Deviation;
 pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;
 pub use self::limits::{AHEAD_MAX, BACKLOG_BYTES_MAX, LAGGING_BYTES_MAX};
@@ -85,6 +88,7 @@ use crate::instance::Instance;
 use crate::message::Message;
 use crate::quorum::ReplicaSet;
 use crate::replica::copy::OpenOrder;
+use crate::replica::deviations::Deviations;
 use crate::replica::state::{
     Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
 };
@@ -175,6 +179,7 @@ pub struct Replica<M> {
     /// The changes that the host has not taken yet. `None` without [`Options::journaled`].
     unstored: Option<Box<Unstored>>,
     copy: OpenOrder,
+    deviations: Deviations,
 }
 
 impl<M: StateMachine> Replica<M> {

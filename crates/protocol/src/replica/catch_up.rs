@@ -12,7 +12,7 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::message::{Commit, Fetch, Message};
 use crate::quorum::ReplicaSet;
-use crate::replica::{Output, Replica};
+use crate::replica::{Deviation, Output, Replica};
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
@@ -71,9 +71,14 @@ impl<M: StateMachine> Replica<M> {
         }
         for row in ReplicaId::all(replicas) {
             let (decided, end) = (decided.prefix(row), known.prefix(row));
-            if end <= decided
-                || !lost && self.is_congested(row) && self.fetches.is_expected(now, row)
-            {
+            if end <= decided {
+                continue;
+            }
+            if !lost && self.is_congested(row) && self.fetches.is_expected(now, row) {
+                // With an open request, an attended replica might not ask again either.
+                if !self.fetches.is_open(row) {
+                    self.deviations.note(Deviation::SkippedFetch);
+                }
                 continue;
             }
             // After a loss, another replica may have answered the same question.

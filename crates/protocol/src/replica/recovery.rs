@@ -13,7 +13,7 @@ use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::message::{Message, MessageKind, Recover, RecoverReply};
 use crate::replica::state::Stage;
-use crate::replica::{Output, Replica, require};
+use crate::replica::{Deviation, Output, Replica, require};
 use crate::rules::recovery::{RecoveredValue, Recovery};
 use crate::thresholds::Threshold;
 use crate::time::Time;
@@ -47,7 +47,7 @@ impl<M: StateMachine> Replica<M> {
             && !self.has_uncongested_majority()
             && self.recoveries.postpone(now, id, self.timeouts())
         {
-            return;
+            return self.deviations.note(Deviation::PostponedRecovery);
         }
         let tries = self.recoveries.stop(id);
         if self.can_postpone_recovery(now, id, tries) {
@@ -56,6 +56,7 @@ impl<M: StateMachine> Replica<M> {
             self.ask_for_installed(out);
             self.schedule_recovery(now, id);
         } else {
+            self.note_d6(id);
             self.recover_instance(now, id, out);
         }
     }
@@ -90,6 +91,7 @@ impl<M: StateMachine> Replica<M> {
         let Recover { instance: id, ballot } = *message;
         self.check_request(from, MessageKind::Recover, id, ballot)?;
 
+        self.note_d6(id);
         if ballot > self.joined_ballot(id) {
             self.join(now, id, ballot, out);
         }

@@ -18,7 +18,7 @@ use crate::event::Event;
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::message::MessageKind;
 use crate::quorum::ReplicaSet;
-use crate::replica::{Output, Replica};
+use crate::replica::{Deviation, Output, Replica};
 use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
@@ -39,13 +39,16 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Marks the replicas silent that have not replied to this replica's current request about an
-    /// instance.
-    pub(super) fn mark_silent(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
+    /// instance. Returns whether a mark is new.
+    pub(super) fn mark_silent(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) -> bool {
+        let mut has_marked = false;
         for peer in self.attempts.unanswered(id, self.others()).iter() {
             if self.rules.marks_silent() && self.peers.mark_silent(now, peer) {
                 self.emit(out, || Event::Silent { peer, instance: id });
+                has_marked = true;
             }
         }
+        has_marked
     }
 
     /// Ends the attempt for an instance that another replica has taken over.
@@ -53,8 +56,9 @@ impl<M: StateMachine> Replica<M> {
     /// Load or distance may delay the timers of a leader beyond the recovery timer of a peer. Without the marks,
     /// the leader would propose its commands again to the same replicas, and lose them again, for ever.
     pub(super) fn yield_attempt(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
-        if self.options.is_unattended && self.attempts.ballot(id).is_some_and(Ballot::is_initial) {
-            self.mark_silent(now, id, out);
+        let is_leading = || self.attempts.ballot(id).is_some_and(Ballot::is_initial);
+        if self.options.is_unattended && is_leading() && self.mark_silent(now, id, out) {
+            self.deviations.note(Deviation::MarkedSilent);
         }
         self.attempts.end(id);
     }

@@ -6,7 +6,7 @@
 use crate::attributes::Dependencies;
 use crate::command::{Command, Outcome, StateMachine};
 use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::replica::Replica;
+use crate::replica::{Deviation, Replica};
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
@@ -53,12 +53,15 @@ impl<M: StateMachine> Replica<M> {
     /// Makes the recovery timer of an instance due.
     pub(crate) fn hurry_recovery(&mut self, now: Time, id: InstanceId) {
         self.schedule_recovery(now, id);
-        self.recoveries.begin_by(now, id);
+        if self.recoveries.begin_by(now, id) {
+            self.deviations.note(Deviation::TookOver);
+        }
     }
 
     /// Closes a request as a crash would. The replica neither answers it nor proposes it again.
     pub(crate) fn abandon(&mut self, now: Time, command: &Command) {
         let mut discarded = Vec::new();
         self.store.requests.answer(now, command, Outcome::Unknown, &mut discarded);
+        self.deviations.note(Deviation::ShedCommand);
     }
 }

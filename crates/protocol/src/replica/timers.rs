@@ -6,7 +6,7 @@ use crate::id::InstanceId;
 use crate::instance::Proposal;
 use crate::message::{Accept, Message, PreAccept, Recover, Validate, Waiting};
 use crate::replica::state::Stage;
-use crate::replica::{Output, Replica, Timeouts};
+use crate::replica::{Deviation, Output, Replica, Timeouts};
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
@@ -63,18 +63,18 @@ impl<M: StateMachine> Replica<M> {
             self.mark_silent(now, id, out);
             self.peers.extend_deadlines(now, &self.options);
             let most = self.options.thresholds[Threshold::RecoveryResends];
-            // Only a validation depends on one quorum. In the other stages, a new ballot would only end the
-            // recoveries of replicas that could finish.
-            let keeps_ballot = |stage: &Stage| {
-                self.options.is_unattended && !matches!(stage, Stage::Validating(_))
-            };
-            let may_restart = |it: &Stage| it.is_recovery() && !keeps_ballot(it);
-            if self.attempts.stage(id).is_some_and(may_restart)
-                && u64::from(resends) > most
-                && !self.awaits_congested(id, resends)
-            {
-                // A member of the quorum may have failed. A new ballot can use another quorum.
-                return self.recover_instance(now, id, out);
+            let recovery = self.attempts.stage(id).filter(|stage| stage.is_recovery());
+            if let Some(stage) = recovery.filter(|_| u64::from(resends) > most) {
+                // Only a validation depends on one quorum. In the other stages, a new ballot would only end the
+                // recoveries of replicas that could finish.
+                if self.options.is_unattended && !matches!(stage, Stage::Validating(_)) {
+                    self.deviations.note(Deviation::KeptBallot);
+                } else if self.awaits_congested(id, resends) {
+                    self.deviations.note(Deviation::ProlongedValidation);
+                } else {
+                    // A member of the quorum may have failed. A new ballot can use another quorum.
+                    return self.recover_instance(now, id, out);
+                }
             }
             self.resend(id, out);
         }

@@ -16,7 +16,7 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::{Instance, Phase};
 use crate::journal::StoredContents;
 use crate::message::{Commit, SnapshotContent, SnapshotProgress};
-use crate::replica::{DurableStore, Output, Replica};
+use crate::replica::{Deviation, DurableStore, Output, Replica};
 use crate::snapshot::{InstalledState, Omitted};
 use crate::time::Time;
 
@@ -147,12 +147,23 @@ impl<M: StateMachine> Replica<M> {
     /// recovery could decide the proposal. That is harmless only if all replicas have executed the
     /// truncated instance: they then execute the recovered one after it.
     pub(in crate::replica) fn may_hide_conflict(&self, id: InstanceId) -> bool {
-        let Durable { instances, installed, membership, .. } = &self.durable;
         let replicas = self.options.quorums.replicas();
-        let follows_d6 = membership.is_some() || self.options.is_unattended;
-        *installed != Dependencies::NONE
+        let follows_d6 = self.durable.membership.is_some() || self.options.is_unattended;
+        self.holds_from_before_gap(id)
             && (!follows_d6 || self.rules.membership.may_withhold(self.id(), id, replicas))
+    }
+
+    fn holds_from_before_gap(&self, id: InstanceId) -> bool {
+        let Durable { instances, installed, .. } = &self.durable;
+        *installed != Dependencies::NONE
             && instances.get(id).is_some_and(|known| self.rules.may_hide_conflict(installed, known))
+    }
+
+    /// Notes if an attended replica would withhold from a recovery in which this one takes part.
+    pub(in crate::replica) fn note_d6(&mut self, id: InstanceId) {
+        if self.durable.membership.is_none() && self.holds_from_before_gap(id) {
+            self.deviations.note(Deviation::FollowedD6);
+        }
     }
 
     /// Returns the undecided instances from whose recovery this replica withholds.

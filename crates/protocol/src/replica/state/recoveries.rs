@@ -66,12 +66,12 @@ impl Recoveries {
     }
 
     /// Moves the timer of an instance forward to `due`, if it is set and later.
-    pub fn begin_by(&mut self, due: Time, id: InstanceId) {
+    pub fn begin_by(&mut self, due: Time, id: InstanceId) -> bool {
         let later = self.scheduled.get_mut(id).and_then(|schedule| schedule.due.as_mut());
-        if let Some(later) = later.filter(|later| **later > due) {
-            self.timers.remove(&timer(std::mem::replace(later, due), id));
-            self.timers.insert(timer(due, id));
-        }
+        let Some(later) = later.filter(|later| **later > due) else { return false };
+        self.timers.remove(&timer(std::mem::replace(later, due), id));
+        self.timers.insert(timer(due, id));
+        true
     }
 
     /// Lets a due timer fire again soon. Unlike a further try, this makes no later delay longer. Returns `false`

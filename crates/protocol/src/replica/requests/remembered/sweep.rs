@@ -45,7 +45,8 @@ impl OpenSweep {
     }
 
     fn may_add(&self, client: &str, number: u64) -> bool {
-        self.ceilings.covers(client, number, &self.thresholds)
+        self.thresholds.slice_rules().heeds_ceilings
+            && self.ceilings.covers(client, number, &self.thresholds)
     }
 
     /// Returns whether a number is known to become a swept one.
@@ -136,7 +137,10 @@ impl RequestOutcomes {
                 Some(Bound::Excluded(last)) => key > last,
                 cursor => cursor.is_some(),
             };
-            if is_ahead && open.visited.insert(key.clone()) {
+            if is_ahead
+                && open.thresholds.slice_rules().visits_ahead
+                && open.visited.insert(key.clone())
+            {
                 self.visit(&mut open, key, has_value);
             }
         }
