@@ -9,6 +9,8 @@
 //! With three replicas, the search covers all runs within these limits. With five replicas, some
 //! runs are too numerous, and the number of states is limited.
 
+mod unattended;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -21,7 +23,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::{Message, MessageKind};
-use epaxos_protocol::replica::{Input, Options, Output, Timeouts};
+use epaxos_protocol::replica::{Deviation, Input, Options, Output, Timeouts};
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::thresholds::Threshold;
 use epaxos_protocol::time::Time;
@@ -43,8 +45,12 @@ struct SmallCluster {
     /// If set, only these replicas receive messages late, and only those about the two writes of one
     /// key. All other messages arrive at once, as a part of the action that sends them.
     late: Option<[ReplicaId; 2]>,
+    /// Fixed steps that lead to the first state.
+    prelude: fn(&Self, &mut State),
     /// The recovery rules that were applied.
     rules: Mutex<BTreeSet<Rule>>,
+    /// The rules of unattended replicas that have made a difference.
+    deviations: Mutex<BTreeSet<Deviation>>,
 }
 
 /// The state of all replicas and the sent messages. An action changes little, so a state shares the
@@ -86,7 +92,9 @@ impl SmallCluster {
             lost: Vec::new(),
             wakes: vec![0; replicas],
             late: None,
+            prelude: |_, _| {},
             rules: Mutex::default(),
+            deviations: Mutex::default(),
         }
     }
 
@@ -97,6 +105,12 @@ impl SmallCluster {
         self.step(state, at, Input::Propose(vec![Command { request, operation }]));
     }
 
+    fn wake(&self, state: &mut State, id: ReplicaId) {
+        let (due, _) = state.hosts[id.index()].next_timer().expect("the host has a timer");
+        state.clocks[id.index()] = due;
+        self.step(state, id, Input::Wake);
+    }
+
     fn step(&self, state: &mut State, at: ReplicaId, input: Input) {
         let mut inputs = VecDeque::from([(at, input)]);
         while let Some((at, input)) = inputs.pop_front() {
@@ -104,6 +118,9 @@ impl SmallCluster {
             let host = Arc::make_mut(&mut state.hosts[at.index()]);
             host.step(state.clocks[at.index()], input, &mut out);
             host.replica().expect("the replica is up").check_invariants();
+            while let Some(deviation) = host.take_deviation() {
+                self.deviations.lock().expect("no thread panics with the lock").insert(deviation);
+            }
             for output in out {
                 match output {
                     Output::Send { to, message } | Output::SendIn { to, message, .. }
@@ -199,6 +216,7 @@ impl Model for SmallCluster {
             open: (0..self.proposals.len()).collect(),
             decisions: BTreeSet::new(),
         };
+        (self.prelude)(self, &mut state);
         for id in &self.lost {
             let led = |index: &usize| self.proposals[*index].0 == *id;
             for index in state.open.clone().into_iter().filter(led) {
@@ -221,7 +239,7 @@ impl Model for SmallCluster {
             }
         }
         for host in &state.hosts {
-            // Only recovery timers matter here. The other timers fire hours later.
+            // The timers that a model leaves out fire hours later.
             let next = host.next_timer().filter(|(time, _)| *time < Time::default() + HOUR);
             if next.is_some() && state.wakes[host.id().index()] > 0 {
                 actions.push(Action::Wake(host.id()));
@@ -240,10 +258,8 @@ impl Model for SmallCluster {
                 self.step(&mut state, to, Input::Receive { from, message });
             }
             Action::Wake(id) => {
-                let (due, _) = state.hosts[id.index()].next_timer().expect("the host has a timer");
-                state.clocks[id.index()] = due;
                 state.wakes[id.index()] -= 1;
-                self.step(&mut state, id, Input::Wake);
+                self.wake(&mut state, id);
             }
             Action::Lose(id) => {
                 Arc::make_mut(&mut state.hosts[id.index()]).crash();
