@@ -225,9 +225,9 @@ impl SimulationSearch {
         let shrink = || {
             let scriptable = plan.clone().scriptable();
             let found = replay(&scriptable, &run.actions, false).finding;
-            let is_scriptable = found.is_some_and(|found| found.property == finding.property);
-            let plan = if is_scriptable { &scriptable } else { &plan };
-            (shrink(plan, &run.actions, &finding, || !self.ended.is_cancelled()), is_scriptable)
+            let found = found.filter(|found| found.property == finding.property);
+            let (plan, wanted) = found.as_ref().map_or((&plan, &finding), |it| (&scriptable, it));
+            (shrink(plan, &run.actions, wanted, || !self.ended.is_cancelled()), found.is_some())
         };
         let (shrunken, is_scriptable) = thread::scope(|scope| {
             let named = thread::Builder::new().name(WORKER.to_owned());
@@ -272,12 +272,25 @@ impl Failure {
         head.remark(&format!("Reproduce: {}", self.command()));
         head.remark(&format!("Run this script: epaxos-tui run FILE {}", flags(config)));
         if !self.is_scriptable {
-            head.remark(
-                "The run needs late writes, anonymous clients or sweeps, which a script cannot cause.",
-            );
+            head.remark(&format!(
+                "The run has {}, which a script cannot cause.\n\
+                 This script lists its acts, but only the seed reproduces the violation.",
+                self.unscriptable_conditions().join(" and ")
+            ));
         }
         let body = self.shrunken.script.as_ref().map(ToString::to_string).unwrap_or_default();
         format!("{head}\n{body}")
+    }
+
+    /// Names the conditions that [`Plan::scriptable`] takes from the plan.
+    fn unscriptable_conditions(&self) -> Vec<&'static str> {
+        let conditions = [
+            (self.plan.config.options.is_unattended, "unattended replicas"),
+            (self.plan.disks != DiskModel::Immediate, "late writes"),
+            (self.plan.anonymous, "anonymous clients"),
+            (self.plan.sweeps, "sweeps"),
+        ];
+        conditions.into_iter().filter_map(|(applies, name)| applies.then_some(name)).collect()
     }
 
     /// Returns the command that finds the violation again.

@@ -26,7 +26,7 @@ const DETECTED: &[(&str, usize, u64, &str)] = &[
     ("seal-ignores-votes", 5, 48, "agreement"),
     ("vote-with-new-cut", 5, 48, "agreement"),
     ("unlimited-pre-accepts", 5, 10, "epochs"),
-    ("limit-of-commits", 5, 22, "epochs"),
+    ("limit-of-commits", 5, 37, "epochs"),
     ("limit-without-accepts", 5, 101, "epochs"),
     ("limit-without-truncated", 3, 19, "epochs"),
     ("forget-seal", 5, 2477, "epochs"),

@@ -37,6 +37,7 @@ mod timeline;
 mod trace;
 mod transactions;
 mod truncation;
+mod unattended;
 mod why;
 mod wide_area;
 

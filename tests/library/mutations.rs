@@ -25,9 +25,9 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::SINGLE_BALLOT, 5, 8_360, "choice"),
     (mutations::SKIP_VALIDATE, 5, 47, "visibility"),
     (mutations::HOLDERS_THRESHOLD, 5, 60, "choice"),
-    (mutations::EQUAL_TO_EACH_OTHER, 5, 2, "choice"),
+    (mutations::EQUAL_TO_EACH_OTHER, 5, 0, "choice"),
     (mutations::SEQ_NOT_COMPARED, 5, 2_126, "agreement"),
-    (mutations::SMALL_FAST_QUORUM, 7, 22, "choice"),
+    (mutations::SMALL_FAST_QUORUM, 7, 1_651, "choice"),
     (mutations::VALIDATE_AFTER_VOTE, 5, 5_292, "choice"),
     (mutations::PRE_ACCEPT_AFTER_JOIN, 5, 2, "ballots"),
     (mutations::VOTE_BELOW_PROMISE, 5, 2, "one-proposal"),
@@ -65,6 +65,7 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::SNAPSHOT_WITHOUT_LOG, 5, 6, "once"),
     (mutations::W3_AT_BOUND, 5, 632, "agreement"),
     (mutations::HIDE_CONFLICT, 5, 18_355, "visibility"),
+    (mutations::D6_AMONG_FIVE, 5, 64_763, "visibility"),
     (mutations::UNFENCED_KEYS, 5, 4_554, "agreement"),
     (mutations::FENCE_ENDS, 5, 4_554, "agreement"),
     (Rules::UNSAFE_FORGETTING, 5, 4_554, "agreement"),
@@ -88,7 +89,7 @@ const DETECTED_WITH_DISKS: &[(Rules, usize, u64, &str)] = &[
     (mutations::ALL_PROPOSALS_EARLY, 3, 0, "durability"),
     (mutations::RESERVE_BEFORE_WRITE, 3, 0, "durability"),
     (mutations::SPLIT_BATCHES, 3, 1, "node"),
-    (mutations::SPLIT_REORDERS, 7, 90, "node"),
+    (mutations::SPLIT_REORDERS, 7, 2_298, "node"),
     (mutations::SAME_NAME, 3, 6, "node"),
 ];
 

@@ -241,7 +241,7 @@ fn runs_whose_batches_have_quoted_words_can_be_recorded() {
 #[ignore = "long"]
 fn long_a_violation_is_reproducible() {
     for (mutation, seed) in
-        sample([(&mutations::SKIP_VALIDATE, 263), (&mutations::SINGLE_BALLOT, 8360)])
+        sample([(&mutations::SKIP_VALIDATE, 181), (&mutations::SINGLE_BALLOT, 8360)])
     {
         let failure = failed_run(mutation, seed);
         assert!(

@@ -53,7 +53,9 @@ impl SearchReport {
         for (name, count) in rows(&self.coverage) {
             writeln!(text, "{name:<24}{count:>14}").expect("infallible");
         }
-        let missing: Vec<_> = self.coverage.missing().map(Rule::name).collect();
+        let unused = self.coverage.unattended_rules().filter(|(_, count)| *count == 0);
+        let missing = self.coverage.missing().map(Rule::name);
+        let missing: Vec<_> = missing.chain(unused.map(|(name, _)| name)).collect();
         if !missing.is_empty() {
             writeln!(text, "not covered: {}", missing.join(", ")).expect("infallible");
         }
@@ -169,6 +171,7 @@ fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
         ("histories undecided", coverage.undecided),
         ("longest settling, ms", coverage.longest_settling_us / 1000),
     ];
+    let others = others.into_iter().chain(coverage.modes()).chain(coverage.unattended_rules());
     rows.extend(others.map(|(name, count)| (name.to_owned(), count)));
     rows
 }

@@ -3,6 +3,7 @@
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::rules::membership::MembershipRules;
 
 use super::STANDARD;
 
@@ -44,6 +45,17 @@ pub const SNAPSHOT_WITHOUT_LOG: Rules = Rules {
 /// After the installation of a snapshot, a replica takes part in all recoveries.
 pub const HIDE_CONFLICT: Rules =
     Rules { name: "hide-conflict", may_hide_conflict: |_, _| false, ..STANDARD };
+
+/// Rule D6 exempts a replica among five as it does among three. Without a membership change, only an unattended replica
+/// follows that rule.
+pub const D6_AMONG_FIVE: Rules = Rules {
+    name: "d6-among-five",
+    membership: MembershipRules {
+        may_withhold: |own, id, replicas| id.replica != own && replicas > 5,
+        ..STANDARD.membership
+    },
+    ..STANDARD
+};
 
 /// A replica forgets keys without extending its fence.
 pub const UNFENCED_KEYS: Rules = Rules {

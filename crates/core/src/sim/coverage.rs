@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::sim::modes::ModeCounts;
 use crate::sim::pairs::PairCounts;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, ChangeEvent, Event, Rule};
@@ -70,7 +71,7 @@ pub struct Coverage {
     /// Runs in which a majority had to serve while the other faults stayed.
     pub lasting: u64,
     /// Those of them in which it did not, because a replica withholds, because one has reached its memory limit, and
-    /// because two lag.
+    /// because two lag. The second also counts runs that end with a replica full of withheld instances.
     pub excused: [u64; 3],
     /// Withheld instances that a replica has pointed out to its peers.
     pub pointed_out: u64,
@@ -175,6 +176,24 @@ impl Coverage {
         self.withheld.extend(&other.withheld);
         self.undecided += other.undecided;
         self.longest_settling_us = self.longest_settling_us.max(other.longest_settling_us);
+    }
+
+    /// Returns the number of runs of each mode, with its name: attended, unattended, switching and mixed.
+    pub fn modes(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        self.mode_counts().named_runs()
+    }
+
+    /// Returns how often each rule of unattended replicas has made a difference, with its name.
+    pub fn unattended_rules(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        self.mode_counts().named_rules()
+    }
+
+    fn mode_counts(&self) -> &ModeCounts {
+        &self.pairs.1
+    }
+
+    pub(super) fn mode_counts_mut(&mut self) -> &mut ModeCounts {
+        &mut self.pairs.1
     }
 
     /// Returns the rules of EPaxos* that never applied. Rule Q6 belongs to an option.

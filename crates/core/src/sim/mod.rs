@@ -9,6 +9,7 @@
 pub mod closed_loop;
 pub mod cluster;
 pub mod coverage;
+mod modes;
 pub mod pairs;
 pub mod plan;
 pub mod replicas;

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use strum::{EnumCount, IntoStaticStr, VariantArray};
 
+use crate::sim::modes::ModeCounts;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 
@@ -42,7 +43,11 @@ impl Forgetting {
 
 /// For each rule and each way to forget, the number of runs with this pair.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PairCounts([[u64; Forgetting::COUNT]; Rule::ALL.len()]);
+pub struct PairCounts(
+    [[u64; Forgetting::COUNT]; Rule::ALL.len()],
+    /// These belong to the coverage, but a released struct with only public fields gains none.
+    pub(super) ModeCounts,
+);
 
 impl PairCounts {
     /// Returns the number of runs with a pair.
@@ -54,6 +59,7 @@ impl PairCounts {
     pub fn add(&mut self, other: &Self) {
         let counts = self.0.as_flattened_mut().iter_mut();
         counts.zip(other.0.as_flattened()).for_each(|(mine, theirs)| *mine += theirs);
+        self.1.add(&other.1);
     }
 }
 

@@ -4,7 +4,7 @@
 //! Each run has a random subset of the kinds of faults. Runs with all of them are similar to each
 //! other, and some bugs need a particular fault to be absent (Groce et al., "Swarm testing", 2012).
 
-mod choice;
+pub(super) mod choice;
 mod limits;
 mod rounds;
 
@@ -26,6 +26,7 @@ use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::retention::Retention;
 
 pub use self::choice::DeliveryOrder;
 pub use self::rounds::{Frozen, LateRound};
@@ -37,7 +38,8 @@ pub use self::rounds::{Frozen, LateRound};
 pub struct Plan {
     /// The random seed for everything else.
     pub seed: u64,
-    /// The configuration of the cluster.
+    /// The configuration of the cluster. With the option `is_unattended`, the seed also selects which replicas are
+    /// unattended, and when.
     pub config: ClusterConfig,
     /// The number of keys.
     pub keys: u8,
@@ -159,9 +161,45 @@ impl Plan {
         }
         lower_later_thresholds(&mut plan.config.options.thresholds, &mut rng);
         plan.sweeps = random_sweeps(seed, &mut plan.config.options.thresholds);
+        plan = plan.in_random_mode();
         // Eight seeds in a row, so that two of them have the options of servers.
         plan.transactions = (32..40).contains(&(seed % 44));
         if seed % 4 == 1 { plan.for_servers(&mut rng) } else { plan }
+    }
+
+    /// Leaves replicas unattended for half of the seeds.
+    fn in_random_mode(mut self) -> Self {
+        let mut rng = Rng::with_seed(self.seed ^ MODE);
+        self.config.options.is_unattended = rng.bool();
+        let has_lag =
+            self.config.options.is_unattended && self.rounds.is_empty() && rng.u8(..4) == 0;
+        if has_lag { self.with_overlapping_lag(&mut rng) } else { self }
+    }
+
+    /// Returns a variant in which replicas miss decisions, and fetch none before the others have truncated them.
+    /// Only if two lag at once does a replica withhold from a recovery, so that rule D6 matters.
+    fn with_overlapping_lag(mut self, rng: &mut Rng) -> Self {
+        self.config.options.retention = Retention {
+            gossip_every: 1,
+            retain: 0,
+            max_lag: 0,
+            fetch_after: 100,
+            ..Retention::default()
+        };
+        Self {
+            keys: one_of(rng, [4, 8]),
+            writes: 100,
+            proposals: one_of(rng, [4, 6, 12]),
+            leaders: ReplicaSet::all(self.config.replicas()),
+            loss: one_of(rng, [30, 45]),
+            // A replica that stays down never reports that it has caught up.
+            crashes: 40,
+            all_restart: false,
+            late: BTreeMap::new(),
+            timers: one_of(rng, [2, 5]),
+            actions: 150,
+            ..self
+        }
     }
 
     /// Returns a variant with what replicas do in processes of their own.
@@ -190,9 +228,10 @@ impl Plan {
     }
 
     /// Returns the plan without the conditions that a script cannot cause: lost writes, anonymous
-    /// clients, and sweeps.
+    /// clients, sweeps, and unattended replicas.
     #[must_use]
-    pub fn scriptable(self) -> Self {
+    pub fn scriptable(mut self) -> Self {
+        self.config.options.is_unattended = false;
         Self { disks: DiskModel::Immediate, anonymous: false, sweeps: false, ..self }
     }
 
@@ -353,3 +392,6 @@ const ORDERS: [DeliveryOrder; 4] =
 
 /// Makes the random numbers of [`Plan::from_seed`] differ from those of [`Plan::basic`].
 const VARIATION: u64 = 0x9e37_79b9_7f4a_7c15;
+
+/// Makes the choice of the mode independent of all other conditions.
+const MODE: u64 = 0xa74e_4d36_5ff6_f633;

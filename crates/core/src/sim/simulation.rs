@@ -9,6 +9,7 @@
 //! the fault phase, a timer may fire at any time: the simulator sets the clock of its replica
 //! forward, as if that clock were fast. In the settling phase, timers fire in order of time.
 
+mod attendance;
 mod changes;
 mod disks;
 mod flights;
@@ -17,6 +18,7 @@ mod lasting;
 mod lists;
 mod machine;
 mod outputs;
+mod processes;
 mod random_actions;
 mod rounds;
 mod settling;
@@ -32,9 +34,11 @@ use crate::check::Checker;
 use crate::control::cluster::{ProposedOperation, Proposer};
 use crate::script::grammar::ScriptCommand;
 use crate::sim::coverage::Coverage;
+use crate::sim::modes::DuringSweep;
 use crate::sim::pairs::{Forgetting, PairTracker};
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
+use crate::sim::simulation::attendance::Attendance;
 use crate::sim::simulation::flights::Flights;
 use crate::sim::simulation::freezer::Freezer;
 use crate::sim::simulation::lists::Changes;
@@ -46,9 +50,8 @@ use epaxos_protocol::host::{Restartable, panic_text};
 use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
-use epaxos_protocol::node::{Action, Grouping, NodeOptions, Request};
+use epaxos_protocol::node::{Action, Grouping, Request};
 use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::replica::Options;
 use epaxos_protocol::time::Time;
 
 /// A violation in a run.
@@ -102,6 +105,7 @@ struct Simulation<'a> {
     plan: &'a Plan,
     rng: Rng,
     machines: Vec<Machine>,
+    attendance: Attendance,
     habits: Habits,
     /// The random numbers for the habits.
     surroundings: Rng,
@@ -214,13 +218,17 @@ impl<'a> Simulation<'a> {
         let mut surroundings = Rng::with_seed(plan.seed.rotate_left(32));
         let habits =
             if options.journaled { Habits::random(&mut surroundings) } else { Habits::SCRIPTED };
+        let attendance = Attendance::of(plan);
+        let mut coverage = Coverage { schedules: 1, ..Coverage::default() };
+        coverage.mode_counts_mut().runs[attendance.mode as usize] = 1;
         Self {
             plan,
             // A different sequence from the one that created the plan.
             rng: Rng::with_seed(!plan.seed),
             machines: ReplicaId::all(config.replicas())
-                .map(|id| Self::machine(plan, habits, id))
+                .map(|id| Machine::planned(plan, habits, &attendance, id))
                 .collect(),
+            attendance,
             habits,
             surroundings,
             clocks: [Time::default(); REPLICAS_MAX],
@@ -239,7 +247,7 @@ impl<'a> Simulation<'a> {
             node_actions: Vec::new(),
             sent: [0; REPLICAS_MAX],
             checker,
-            coverage: Coverage { schedules: 1, ..Coverage::default() },
+            coverage,
             actions: (record != RecordedParts::Nothing).then(Vec::new),
             script,
             partition: ReplicaSet::default(),
@@ -250,13 +258,6 @@ impl<'a> Simulation<'a> {
             after_faults: false,
             points_out: false,
         }
-    }
-
-    fn machine(plan: &Plan, habits: Habits, id: ReplicaId) -> Machine {
-        let journaled = plan.disks != DiskModel::Immediate;
-        let host = Restartable::new(Options { journaled, ..plan.config.options.of_replica(id) });
-        let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
-        Machine::new(host, options, plan.unwatched.contains(id), plan.sweeps)
     }
 
     fn run_at_random(mut self) -> SimulationRun {
@@ -445,7 +446,8 @@ impl<'a> Simulation<'a> {
             let is_anonymous =
                 self.plan.anonymous || self.plan.sweeps && operation.key().is_empty();
             let id = request.or_else(|| (!is_anonymous).then(|| self.proposer.next_request()));
-            let ticket = Ticket(self.tickets);
+            let has_left = !self.after_faults && self.attendance.departs();
+            let ticket = Ticket { number: self.tickets, has_left };
             self.tickets += 1;
             let is_bound = !is_independent && !requests.is_empty();
             let open =
@@ -475,6 +477,7 @@ impl<'a> Simulation<'a> {
         }
         self.machines[to.index()].at_gate.insert(id);
         self.call(to, |node| node.receive(envelope))?;
+        self.step_through_pause(to, id)?;
         self.end_action(to)
     }
 
@@ -516,6 +519,9 @@ impl<'a> Simulation<'a> {
         self.write_command(format_args!("crash {id}"));
         self.check_copies(id)?;
         self.coverage.crashes += 1;
+        if self.machines[id.index()].node.is_sweeping() {
+            self.count_during_sweep(DuringSweep::Crash);
+        }
         let now = self.set_clock(id, self.now);
         // The checker expects that the store of a replica with a disk survives every crash.
         let keeps_store = self.host(id).durable().keeps_store();
@@ -531,6 +537,7 @@ impl<'a> Simulation<'a> {
     fn restart(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("restart {id}"));
         self.coverage.restarts += 1;
+        self.upgrade(id);
         let now = self.set_clock(id, self.now);
         self.pairs.record_forgetting(id, Forgetting::Restart, self.sent);
         let restarted = self.call(id, |node| node.restart(now))?;

@@ -17,11 +17,11 @@ pub enum DeliveryOrder {
 }
 
 /// Returns one of the values, each with the same chance.
-pub(super) fn one_of<T: Copy, const N: usize>(rng: &mut Rng, values: [T; N]) -> T {
+pub(in crate::sim) fn one_of<T: Copy, const N: usize>(rng: &mut Rng, values: [T; N]) -> T {
     values[rng.usize(..N)]
 }
 
-pub(super) fn random_replica(rng: &mut Rng, replicas: usize) -> ReplicaId {
+pub(in crate::sim) fn random_replica(rng: &mut Rng, replicas: usize) -> ReplicaId {
     ReplicaId::from_index(rng.usize(..replicas))
 }
 

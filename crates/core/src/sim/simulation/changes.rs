@@ -5,6 +5,7 @@
 
 use crate::check::Property;
 use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
+use crate::sim::simulation::machine::Machine;
 use crate::sim::simulation::{Checked, ChosenAction, LIVENESS, Simulation};
 use epaxos_protocol::epoch::{Incarnation, Member};
 use epaxos_protocol::event::ChangeEvent;
@@ -97,7 +98,7 @@ impl Simulation<'_> {
         self.write_command(format_args!("wipe {id}"));
         let (now, incarnation) = (self.set_clock(id, self.now), self.fresh());
         if id.index() == self.machines.len() {
-            self.machines.push(Self::machine(self.plan, self.habits, id));
+            self.machines.push(Machine::planned(self.plan, self.habits, &self.attendance, id));
         } else {
             self.coverage.wipes += 1;
         }

@@ -6,7 +6,6 @@ use std::fmt::Write as _;
 
 use fastrand::Rng;
 
-use crate::sim::simulation::machine::SimulatedNode;
 use crate::sim::simulation::{Checked, LIVENESS, SETTLING_MAX, Simulation};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -54,7 +53,14 @@ impl Simulation<'_> {
         let script = self.script.take();
         let served = self.serve_despite(&faults).and_then(|()| self.heal(&faults));
         self.script = script;
-        served.inspect_err(|_| self.write_faults(&faults))
+        served.inspect_err(|_| self.write_faults(&faults))?;
+        if let Some(script) = &mut self.script {
+            script.remark(
+                "Here the run has lasting faults and unattended replicas, which a script cannot cause.\n\
+                 The rest of this script may miss the violation. The seed reproduces it.",
+            );
+        }
+        Ok(())
     }
 
     /// Ends the script where the faults begin to stay, and says that it cannot show the rest.
@@ -99,7 +105,7 @@ impl Simulation<'_> {
             // A replica that begins to lag refuses its requests.
             unasked = unasked | faults.majority.iter().filter(|id| !self.serves(*id)).collect();
             let waits = |id: &ReplicaId| {
-                unasked.contains(*id) || !self.machines[id.index()].open.is_empty()
+                unasked.contains(*id) || self.machines[id.index()].waiting().is_some()
             };
             let Some(waiting) = faults.majority.iter().find(waits) else { return Ok(()) };
             let timers = self.hosts().filter_map(|host| Some((host.next_timer()?.0, host.id())));
@@ -122,7 +128,7 @@ impl Simulation<'_> {
             reached(*id).iter().filter(|peer| !faults.is_cut(*peer, *id)).count() > all.len() / 2
         };
         for id in up.iter() {
-            self.call(id, SimulatedNode::leave_unattended)?;
+            self.machines[id.index()].leave_unattended();
             let mut failed = all.without(reached(id));
             if failed.len() <= all.len() / 2 {
                 // The pulses of the reached peers vouch for those that serve through other links.

@@ -6,22 +6,32 @@ use fastrand::Rng;
 
 use crate::control::node_gate::NodeGate;
 use crate::observe::network::NetworkConditions;
+use crate::sim::plan::{DiskModel, Plan};
+use crate::sim::simulation::attendance::Attendance;
 use crate::sim::simulation::disks::Disk;
 use epaxos_protocol::command::{Command, Operation};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::{Action, BatchLimits, Node, NodeOptions, NodeReport, Requester};
-use epaxos_protocol::replica::Replica;
+use epaxos_protocol::replica::{Options, Replica};
 
 /// The node of the live replicas, with simulated clients.
 pub(super) type SimulatedNode = Node<Ticket, NodeGate>;
 
 /// Identifies a client's request within a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Ticket(pub u64);
+pub(super) struct Ticket {
+    pub number: u64,
+    /// Whether the client does not wait for its answer.
+    pub has_left: bool,
+}
 
-impl Requester for Ticket {}
+impl Requester for Ticket {
+    fn has_left(&self) -> bool {
+        self.has_left
+    }
+}
 
 /// A request without an answer.
 #[derive(Debug)]
@@ -88,10 +98,27 @@ pub(super) struct Machine {
     /// The number of keys that the replica knew after its last step.
     pub known_keys: usize,
     permits_sweeps: bool,
+    /// Whether its process leaves the replica unattended.
+    is_server: bool,
 }
 
 impl Machine {
-    pub fn new(
+    /// Returns the machine with which a replica begins.
+    pub fn planned(plan: &Plan, habits: Habits, attendance: &Attendance, id: ReplicaId) -> Self {
+        let journaled = plan.disks != DiskModel::Immediate;
+        // As in a server, the node tells its replica whether it is unattended.
+        let options =
+            Options { journaled, is_unattended: false, ..plan.config.options.of_replica(id) };
+        let host = Restartable::new(options);
+        let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
+        let mut machine = Self::new(host, options, plan.unwatched.contains(id), plan.sweeps);
+        if attendance.from_start.contains(id) {
+            machine.leave_unattended();
+        }
+        machine
+    }
+
+    fn new(
         host: Restartable<Store>,
         options: NodeOptions,
         is_unwatched: bool,
@@ -107,19 +134,44 @@ impl Machine {
             copy
         });
         let (at_gate, open, answerable) = Default::default();
-        Self { node, unwatched, disk, at_gate, open, answerable, known_keys: 0, permits_sweeps }
+        Self {
+            node,
+            unwatched,
+            disk,
+            at_gate,
+            open,
+            answerable,
+            known_keys: 0,
+            permits_sweeps,
+            is_server: false,
+        }
+    }
+
+    /// Leaves the replica unattended, also in its later processes.
+    pub fn leave_unattended(&mut self) {
+        self.is_server = true;
+        self.node.leave_unattended();
+        self.unwatched.iter_mut().for_each(SimulatedNode::leave_unattended);
     }
 
     /// Replaces the process by one whose replica is down, with the state on the disk.
     pub fn kill(&mut self, options: NodeOptions) {
         let mut disk = self.disk.take().expect("the replica has a disk");
         let host = disk.crash();
-        let new = Self::new(host, options, self.unwatched.is_some(), self.permits_sweeps);
+        let mut new = Self::new(host, options, self.unwatched.is_some(), self.permits_sweeps);
+        if self.is_server {
+            new.leave_unattended();
+        }
         *self = Self { disk: Some(disk), ..new };
     }
 
     pub fn host(&self) -> &Restartable<Store> {
         self.node.host()
+    }
+
+    /// Returns the oldest request whose client waits for an answer.
+    pub fn waiting(&self) -> Option<&OpenRequest> {
+        self.open.iter().find(|request| !request.ticket.has_left)
     }
 
     pub fn count_keys(&self) -> usize {

@@ -24,6 +24,7 @@ impl Simulation<'_> {
         method: impl FnOnce(&mut SimulatedNode) -> T + Clone,
     ) -> Result<T, Finding> {
         let mut actions = std::mem::take(&mut self.node_actions);
+        let was_sweeping = self.machines[id.index()].node.is_sweeping();
         let Some(result) = self.machines[id.index()].call(method, &mut actions) else {
             return Err(
                 self.finding(UNWATCHED, format!("{id} has other outputs without its events"))
@@ -35,7 +36,11 @@ impl Simulation<'_> {
             self.confirm_steps(id)?;
         }
         self.coverage.splits += u64::from(actions.iter().filter(|it| is_proposal(it)).count() > 1);
+        self.count_deviations(id);
         for action in actions.drain(..) {
+            if was_sweeping {
+                self.count_between_slices(&action);
+            }
             match action {
                 Action::Report(NodeReport::Step(step)) => self.on_step(step)?,
                 Action::Report(_) => {}
@@ -54,10 +59,7 @@ impl Simulation<'_> {
     pub(super) fn advance(&mut self, id: ReplicaId) -> Checked {
         let now = self.set_clock(id, self.now);
         while self.call(id, |node| node.advance(now))? {}
-        if self.machines[id.index()].node.is_sweeping() {
-            self.call(id, SimulatedNode::continue_sweep)?;
-        }
-        Ok(())
+        self.continue_sweep(id)
     }
 
     pub(super) fn disk(&mut self, id: ReplicaId) -> &mut Disk {

@@ -21,6 +21,7 @@ impl Simulation<'_> {
         self.after_faults = true;
         for id in ReplicaId::all(self.replica_count()) {
             self.set_conditions(id, &NetworkConditions::default())?;
+            self.call(id, |node| node.set_congested(ReplicaSet::NONE))?;
             self.end_action(id)?;
         }
         self.lasting_phase()?;
@@ -69,6 +70,9 @@ impl Simulation<'_> {
             .and_then(|()| self.check_end());
         match settled {
             Err(finding) if finding.property == LIVENESS && !self.has_quorum() => {}
+            Err(finding) if finding.property == LIVENESS && self.is_full_of_withheld() => {
+                self.coverage.excused[1] += 1;
+            }
             settled => settled?,
         }
         for id in ReplicaId::all(self.replica_count()) {
@@ -212,9 +216,25 @@ impl Simulation<'_> {
                 .is_some_and(|known| may_hide_conflict(installed, known))
     }
 
+    /// Whether a replica is at its memory limit, and [leaves to others](Self::is_left_to_others) all that it has not
+    /// executed. It then cannot propose the command that would point these instances out.
+    fn is_full_of_withheld(&self) -> bool {
+        let is_down = |host: &Restartable<Store>| !host.is_up();
+        let mut full = self.hosts().filter_map(Restartable::replica).filter(|it| !it.has_room());
+        let holds_only_withheld = |replica: &Replica<Store>| {
+            let instances = replica.durable().instances.iter();
+            let mut open = instances.filter(|(_, known)| known.phase != Phase::Executed).peekable();
+            let is_left = |(instance, _)| {
+                self.is_left_to_others(replica.id(), Timer { instance, kind: TimerKind::Recover })
+            };
+            open.peek().is_some() && open.all(is_left)
+        };
+        self.hosts().any(is_down) && full.any(holds_only_withheld)
+    }
+
     fn check_end(&self) -> Checked {
         let mut machines = self.machines.iter();
-        if let Some((at, open)) = machines.find_map(|it| Some((it.node.id(), it.open.first()?))) {
+        if let Some((at, open)) = machines.find_map(|it| Some((it.node.id(), it.waiting()?))) {
             return Err(self.finding(LIVENESS, format!("{at} does not answer {}", open.operation)));
         }
         let mut up = self.final_members().map(Restartable::id);
@@ -244,5 +264,46 @@ impl Simulation<'_> {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::plan::Plan;
+    use crate::sim::simulation::RecordedParts;
+    use epaxos_protocol::thresholds::Threshold;
+
+    /// Only R3 holds two writes of R0. It then lags, and withholds from their recovery after its snapshot. Returns the
+    /// excuses of this run.
+    fn excuses(backlog_bytes: u64, all_restart: bool) -> [u64; 3] {
+        let [leader, peer, holder] = [0, 1, 3].map(ReplicaId);
+        let mut plan = Plan { all_restart, ..Plan::basic(2, Some(5)) };
+        let options = &mut plan.config.options;
+        options.thrifty = false;
+        options.thresholds.set(Threshold::BacklogBytes, backlog_bytes).unwrap();
+        let retention = &mut options.retention;
+        (retention.gossip_every, retention.retain, retention.max_lag) = (1, 0, 0);
+        let mut run = Simulation::new(&plan, RecordedParts::Nothing);
+        for (at, key) in [(leader, "a"), (leader, "b"), (peer, "c")] {
+            run.propose(at, vec![Operation::put(key, "1").into()]).unwrap();
+            while !run.flights.is_empty() {
+                let to = run.flights[0].to;
+                let arrives =
+                    if at == leader { to == holder } else { to != holder && to != leader };
+                if arrives { run.deliver(0) } else { run.drop(0) }.unwrap();
+            }
+        }
+        run.crash(leader).unwrap();
+        run.settling_phase().unwrap();
+        assert_eq!(run.coverage.lasting, 0);
+        run.coverage.excused
+    }
+
+    #[test]
+    fn a_replica_that_is_full_of_withheld_instances_waits_only_while_a_peer_is_down() {
+        assert_eq!(excuses(1500, false), [0, 1, 0]);
+        assert_eq!(excuses(1500, true), [0; 3]);
+        assert_eq!(excuses(6000, false), [0; 3]);
     }
 }

@@ -31,6 +31,9 @@ impl Simulation<'_> {
         if !self.after_faults && self.happens(self.habits.gate_changes) {
             self.change_gate(at)?;
         }
+        if !self.after_faults {
+            self.act_as_process(at)?;
+        }
         for id in ReplicaId::all(self.replica_count()) {
             let waiting = self.machines[id.index()].disk.as_ref().map_or(0, Disk::unstored);
             if waiting > 0 {

@@ -1,0 +1,78 @@
+//! Which replicas of a run are unattended, and the habits of their processes.
+
+use fastrand::Rng;
+
+use crate::sim::modes::Mode;
+use crate::sim::plan::Plan;
+use crate::sim::plan::choice::{one_of, random_replica};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
+
+/// The mode of a run. All chances are percentages.
+#[derive(Debug)]
+pub(super) struct Attendance {
+    pub mode: Mode,
+    /// Random numbers of its own, so that the mode changes a run only through the steps of the replicas.
+    pub rng: Rng,
+    /// The replicas that are unattended from their first step.
+    pub from_start: ReplicaSet,
+    /// For each replica, the chance of one more slice before its next step.
+    pub slices: [u8; REPLICAS_MAX],
+    /// Actions after which their replica is paused or continues.
+    pub pauses: u8,
+    /// Actions after which their replica counts other peers as congested.
+    pub congestion: u8,
+    /// Actions after which their replica takes over from a straggler.
+    pub takeovers: u8,
+    /// Clients that do not wait for their answer.
+    departures: u8,
+}
+
+impl Attendance {
+    pub fn of(plan: &Plan) -> Self {
+        let mut rng = Rng::with_seed(plan.seed ^ ATTENDANCE);
+        let is_unattended = plan.config.options.is_unattended;
+        let mode = if is_unattended {
+            one_of(&mut rng, [Mode::Unattended, Mode::Unattended, Mode::Switching, Mode::Mixed])
+        } else {
+            Mode::Attended
+        };
+        let from_start = match mode {
+            Mode::Attended => ReplicaSet::NONE,
+            Mode::Unattended | Mode::Switching => ReplicaSet::all(REPLICAS_MAX),
+            Mode::Mixed => random_mix(&mut rng, plan.config.replicas()),
+        };
+        let mut chance = |applies: bool, values| if applies { one_of(&mut rng, values) } else { 0 };
+        Self {
+            mode,
+            from_start,
+            slices: [(); REPLICAS_MAX].map(|()| chance(true, [0, 5, 30, 80])),
+            pauses: chance(mode == Mode::Switching, [2, 5, 10, 30]),
+            congestion: chance(is_unattended, [0, 0, 5, 20]),
+            takeovers: chance(is_unattended, [0, 0, 2, 10]),
+            departures: chance(is_unattended, [0, 0, 0, 50]),
+            rng,
+        }
+    }
+
+    pub fn happens(&mut self, chance: u8) -> bool {
+        chance > 0 && self.rng.u8(..100) < chance
+    }
+
+    /// Returns whether the client of a new request leaves at once.
+    pub fn departs(&mut self) -> bool {
+        self.happens(self.departures)
+    }
+}
+
+/// Returns some of the replicas: at least one of the founders, and not all of them.
+fn random_mix(rng: &mut Rng, founders: usize) -> ReplicaSet {
+    let mut mix: ReplicaSet = ReplicaId::all(REPLICAS_MAX).filter(|_| rng.bool()).collect();
+    let inside = random_replica(rng, founders);
+    mix.insert(inside);
+    mix.remove(inside.successors(founders).next().expect("a cluster has several replicas"));
+    mix
+}
+
+/// Makes the random numbers of [`Attendance`] differ from all others.
+const ATTENDANCE: u64 = 0x6174_7465_6e64_6564;
