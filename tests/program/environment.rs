@@ -230,7 +230,7 @@ fn long_the_exit_code_does_not_depend_on_the_reader() {
         run_into_file(&["sim", "--replicas", "3", "--seeds", "0..3"], "", closed()).0,
         Some(0)
     );
-    let mut violated = broken::sim(&mutations::SKIP_VALIDATE, 263, false, closed());
+    let mut violated = broken::sim(&mutations::SKIP_VALIDATE, 181, false, closed());
     let output = violated.stderr(Stdio::piped()).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{stderr}");
