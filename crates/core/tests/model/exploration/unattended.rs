@@ -69,24 +69,25 @@ fn a_recovery_keeps_its_ballot_after_the_loss_of_a_leader() {
 }
 
 #[test]
-#[ignore = "takes about half a minute"]
-fn a_recovery_keeps_its_ballot_whenever_the_leader_is_lost() {
-    let model = SmallCluster { may_lose: Some(R0), ..retransmitting() };
-    check_unattended(model, 402_289, &[KeptBallot, MarkedSilent]);
-}
-
-#[test]
 #[ignore = "long"]
 fn long_a_holder_with_a_snapshot_recovers_after_the_loss_of_the_leader() {
     let model = SmallCluster { lost: vec![R2], wakes: vec![1, 1, 0], ..after_a_snapshot() };
     check_unattended(model, 2_093, &[MarkedSilent, FollowedD6]);
 }
 
+/// The leader may be lost at any time. These runs are too numerous, so the number of states is limited.
 #[test]
-#[ignore = "takes about half a minute"]
-fn a_holder_with_a_snapshot_recovers_whenever_the_leader_is_lost() {
-    let model = SmallCluster { may_lose: Some(R2), ..after_a_snapshot() };
-    check_unattended(model, 312_061, &[MarkedSilent, FollowedD6]);
+#[ignore = "takes about a minute"]
+fn unattended_replicas_that_may_lose_a_leader_within_a_limit() {
+    for (mut model, leader) in [(retransmitting(), R0), (after_a_snapshot(), R2)] {
+        model.may_lose = Some(leader);
+        model.options.is_unattended = true;
+        let checker = model.checker().threads(2).target_state_count(1_500_000).spawn_dfs().join();
+        for property in ALWAYS {
+            checker.assert_no_discovery(property);
+        }
+        checker.assert_any_discovery("a recovered command");
+    }
 }
 
 /// Lets R0 install a snapshot with an instance that R2 has not executed, after it has pre-accepted a write of R2.
