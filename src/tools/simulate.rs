@@ -226,7 +226,8 @@ impl SimulationSearch {
             let scriptable = plan.clone().scriptable();
             let found = replay(&scriptable, &run.actions, false).finding;
             let found = found.filter(|found| found.property == finding.property);
-            let (plan, wanted) = found.as_ref().map_or((&plan, &finding), |it| (&scriptable, it));
+            let plan = if found.is_some() { &scriptable } else { &plan };
+            let wanted = found.as_ref().unwrap_or(&finding);
             (shrink(plan, &run.actions, wanted, || !self.ended.is_cancelled()), found.is_some())
         };
         let (shrunken, is_scriptable) = thread::scope(|scope| {

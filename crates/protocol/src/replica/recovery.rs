@@ -47,7 +47,8 @@ impl<M: StateMachine> Replica<M> {
             && !self.has_uncongested_majority()
             && self.recoveries.postpone(now, id, self.timeouts())
         {
-            return self.deviations.note(Deviation::PostponedRecovery);
+            self.deviations.note(Deviation::PostponedRecovery);
+            return;
         }
         let tries = self.recoveries.stop(id);
         if self.can_postpone_recovery(now, id, tries) {

@@ -63,8 +63,10 @@ impl<M: StateMachine> Replica<M> {
             self.mark_silent(now, id, out);
             self.peers.extend_deadlines(now, &self.options);
             let most = self.options.thresholds[Threshold::RecoveryResends];
-            let recovery = self.attempts.stage(id).filter(|stage| stage.is_recovery());
-            if let Some(stage) = recovery.filter(|_| u64::from(resends) > most) {
+            if let Some(stage) = self.attempts.stage(id)
+                && stage.is_recovery()
+                && u64::from(resends) > most
+            {
                 // Only a validation depends on one quorum. In the other stages, a new ballot would only end the
                 // recoveries of replicas that could finish.
                 if self.options.is_unattended && !matches!(stage, Stage::Validating(_)) {

@@ -157,7 +157,8 @@ impl Pane for FaultsPane {
     }
 
     fn sync(&mut self, _place: Placement, cx: &mut Context) {
-        let (LinkId { from, to }, last) = (self.link_cell, cx.last_replica());
+        let LinkId { from, to } = self.link_cell;
+        let last = cx.last_replica();
         self.link_cell = LinkId { from: from.min(last), to: to.min(last) };
     }
 

@@ -220,7 +220,8 @@ impl Simulation<'_> {
     /// executed. It then cannot propose the command that would point these instances out.
     fn is_full_of_withheld(&self) -> bool {
         let is_down = |host: &Restartable<Store>| !host.is_up();
-        let mut full = self.hosts().filter_map(Restartable::replica).filter(|it| !it.has_room());
+        let mut full =
+            self.hosts().filter_map(Restartable::replica).filter(|replica| !replica.has_room());
         let holds_only_withheld = |replica: &Replica<Store>| {
             let instances = replica.durable().instances.iter();
             let mut open = instances.filter(|(_, known)| known.phase != Phase::Executed).peekable();
@@ -234,7 +235,9 @@ impl Simulation<'_> {
 
     fn check_end(&self) -> Checked {
         let mut machines = self.machines.iter();
-        if let Some((at, open)) = machines.find_map(|it| Some((it.node.id(), it.waiting()?))) {
+        if let Some((at, open)) =
+            machines.find_map(|machine| Some((machine.node.id(), machine.waiting()?)))
+        {
             return Err(self.finding(LIVENESS, format!("{at} does not answer {}", open.operation)));
         }
         let mut up = self.final_members().map(Restartable::id);
@@ -283,7 +286,9 @@ mod tests {
         options.thrifty = false;
         options.thresholds.set(Threshold::BacklogBytes, backlog_bytes).unwrap();
         let retention = &mut options.retention;
-        (retention.gossip_every, retention.retain, retention.max_lag) = (1, 0, 0);
+        retention.gossip_every = 1;
+        retention.retain = 0;
+        retention.max_lag = 0;
         let mut run = Simulation::new(&plan, RecordedParts::Nothing);
         for (at, key) in [(leader, "a"), (leader, "b"), (peer, "c")] {
             run.propose(at, vec![Operation::put(key, "1").into()]).unwrap();

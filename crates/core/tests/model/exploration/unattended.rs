@@ -58,7 +58,9 @@ fn after_a_snapshot() -> SmallCluster {
     model.prelude = lag_in_turn;
     model.options.thrifty = false;
     let retention = &mut model.options.retention;
-    (retention.gossip_every, retention.retain, retention.max_lag) = (1, 0, 0);
+    retention.gossip_every = 1;
+    retention.retain = 0;
+    retention.max_lag = 0;
     model
 }
 

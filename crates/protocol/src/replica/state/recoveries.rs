@@ -65,7 +65,7 @@ impl Recoveries {
         }
     }
 
-    /// Moves the timer of an instance forward to `due`, if it is set and later.
+    /// Moves the timer of an instance forward to `due`, if it is set and later. Returns whether it did.
     pub fn begin_by(&mut self, due: Time, id: InstanceId) -> bool {
         let later = self.scheduled.get_mut(id).and_then(|schedule| schedule.due.as_mut());
         let Some(later) = later.filter(|later| **later > due) else { return false };
