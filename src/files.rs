@@ -4,14 +4,12 @@
 //! * Input is UTF-8 text, with or without a byte order mark, and with the line endings of any
 //!   system. It has a size limit, because a device or a pipe may be endless. Only backups (`large`) are binary
 //!   and unlimited. Homework may have any encoding, because its reader cannot ask for another.
-//!   The `inbox` has the work of a class, in which an `archive` has limits of its own.
+//!   The `inbox` of a class has archives and mails, which it unpacks within limits of its own.
 //! * Output never destroys another file of the program ([`output`]).
 
-mod archive;
 mod claims;
 mod error;
 pub mod fields;
-pub(crate) mod inbox;
 mod input;
 mod kind;
 pub(crate) mod large;

@@ -12,7 +12,7 @@
 //
 // * `tui` runs the screens in a terminal.
 // * `grade` tests other implementations of a replica, `bench` measures clusters under load, and `tools` has
-//   the logic of the other subcommands.
+//   the logic of the other subcommands. `inbox` finds the work of each student among the files of a class.
 // * `files` reads and writes the files that a user names, `config` reads the addresses of the replicas, and
 //   `cli` is the command line.
 //
@@ -33,6 +33,7 @@ pub mod tools;
 #[cfg_attr(doc, doc(hidden))]
 pub mod tui;
 
+mod inbox;
 mod retired;
 
 #[doc(hidden)]

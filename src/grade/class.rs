@@ -10,12 +10,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use crate::files::inbox::Notes;
 use crate::grade::marks::Marks;
 use crate::grade::report::GradeReport;
 use crate::grade::scenario::Scenario;
 use crate::grade::setup::Setup;
 use crate::grade::submission::{Submission, folder_names};
+use crate::inbox::Notes;
 use epaxos_core::lesson::Lesson;
 use epaxos_protocol::host::panic_message;
 

@@ -11,8 +11,8 @@ use std::path::Path;
 pub use crate::grade::submission::program::PROGRAM;
 pub(crate) use crate::grade::submission::program::start_command;
 
-use crate::files::inbox::{Inbox, Notes};
 use crate::grade::processes::StartCommand;
+use crate::inbox::{Inbox, Notes};
 use epaxos_protocol::command::shown;
 
 /// The replica of one author.

@@ -15,12 +15,12 @@ use crate::cli::grade::scenarios;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{notify, print, warn_about};
 use crate::cli::resources;
-use crate::files::inbox::{Inbox, Notes};
 use crate::files::output::{Claim, IfExists, OutputFile};
 use crate::grade::class::Course;
 use crate::grade::gradebook::Gradebook;
 use crate::grade::submission::{Submission, Submissions, distinct};
 use crate::grade::{StartCommand, kill_all};
+use crate::inbox::{Inbox, Notes};
 use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
 

@@ -5,9 +5,9 @@ use std::path::Path;
 use crate::cli::error::UsageError;
 use crate::cli::learn;
 use crate::cli::output::warn_about;
-use crate::files::inbox::is_archive_name;
 use crate::grade::scenario::Scenario;
 use crate::grade::suites::Suite;
+use crate::inbox::is_archive_name;
 
 /// Reads a suite or a lesson. Refuses a lesson that external replicas cannot follow.
 pub fn read(word: &Path) -> anyhow::Result<Scenario> {

@@ -7,8 +7,8 @@ use anyhow::Context;
 use tempfile::{NamedTempFile, TempDir};
 
 use crate::cli::homework::runs;
-use crate::files::inbox::{Content, Item, Notes, Opener};
 use crate::files::{FileKind, ReadError, read_any_text};
+use crate::inbox::{Content, Item, Notes, Opener};
 use epaxos_core::timeline::tree::RunTree;
 use epaxos_protocol::command::shown;
 

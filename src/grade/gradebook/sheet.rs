@@ -4,8 +4,8 @@ use std::fmt;
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::files::inbox::Notes;
 use crate::grade::gradebook::spreadsheet::{text_cell, with_byte_order_mark};
+use crate::inbox::Notes;
 
 /// The points of each submission for each task.
 pub struct MarkSheet {

@@ -7,11 +7,11 @@ use std::collections::VecDeque;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use crate::files::inbox::{
-    Content, Item, Notes, Opener, Student, Upload, is_archive_name, is_document_name,
-};
 use crate::grade::processes::StartCommand;
 use crate::grade::submission::program::{PROGRAM, nearest_programs, start_command};
+use crate::inbox::{
+    Content, Item, Notes, Opener, Student, Upload, is_archive_name, is_document_name,
+};
 use epaxos_protocol::command::shown;
 
 /// Returns the command that starts a student's replica, or why there is none.

@@ -7,8 +7,8 @@ use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use crate::files::inbox::Item;
 use crate::grade::processes::StartCommand;
+use crate::inbox::Item;
 
 /// The name of the program that starts a replica in the folder of a submission.
 pub const PROGRAM: &str = "run";

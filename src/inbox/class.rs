@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use tempfile::TempDir;
 
-use crate::files::archive::names_in_zip;
-use crate::files::inbox::item::{Content, Item};
-use crate::files::inbox::opener::{Notes, Opener};
-use crate::files::inbox::sites;
+use crate::inbox::archive::names_in_zip;
+use crate::inbox::item::{Content, Item};
+use crate::inbox::opener::{Notes, Opener};
+use crate::inbox::sites;
 
 /// Returns whether an item is a mailbox, a collection of mails, or the download from a course site.
 pub fn is_class(item: &Item) -> bool {

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use crate::files::archive::{self, ArchiveError, Usage};
-use crate::files::inbox::item::{Content, Item};
-use crate::files::inbox::mail::{self, Head, Part};
-use crate::files::inbox::names::{is_known_extra, is_of_other_machine};
+use crate::inbox::archive::{self, ArchiveError, Usage};
+use crate::inbox::item::{Content, Item};
+use crate::inbox::mail::{self, Head, Part};
+use crate::inbox::names::{is_known_extra, is_of_other_machine};
 use epaxos_protocol::command::shown;
 
 /// What the teacher should know about the files of a student.

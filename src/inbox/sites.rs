@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::files::inbox::names::is_known_extra;
+use crate::inbox::names::is_known_extra;
 
 /// The parts of such a name.
 #[derive(Debug)]

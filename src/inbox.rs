@@ -2,9 +2,10 @@
 //!
 //! Each entry of the folder is the upload of one student, a known extra such as `.DS_Store`, or reported as unread.
 //! Its owner is the student that one of the course `sites` has put into its name, the sender of a `mail`, or else
-//! what `names` leaves of its name. An `opener` unpacks each `item` that contains others. An entry that has a whole
-//! `class` is split first.
+//! what `names` leaves of its name. An `opener` unpacks each `item` that contains others, such as an `archive`. An
+//! entry that has a whole `class` is split first.
 
+mod archive;
 mod class;
 mod item;
 mod mail;
@@ -16,13 +17,13 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-pub use crate::files::inbox::class::is_class;
-pub use crate::files::inbox::item::{Content, Item};
-pub use crate::files::inbox::names::{is_archive_name, is_document_name};
-pub use crate::files::inbox::opener::{Notes, Opener};
+pub use crate::inbox::class::is_class;
+pub use crate::inbox::item::{Content, Item};
+pub use crate::inbox::names::{is_archive_name, is_document_name};
+pub use crate::inbox::opener::{Notes, Opener};
 
-use crate::files::inbox::mail::{Head, Sender};
-use crate::files::inbox::sites::SiteName;
+use crate::inbox::mail::{Head, Sender};
+use crate::inbox::sites::SiteName;
 use epaxos_protocol::command::shown;
 
 /// The work of a class.

@@ -5,9 +5,9 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, Read};
 use std::path::{Path, PathBuf};
 
-use crate::files::archive::{Format, names_in_zip};
-use crate::files::inbox::mail::{self, Head};
-use crate::files::inbox::names::{is_known_extra, readable};
+use crate::inbox::archive::{Format, names_in_zip};
+use crate::inbox::mail::{self, Head};
+use crate::inbox::names::{is_known_extra, readable};
 use epaxos_protocol::command::shown;
 
 /// A file or a folder. It displays as its label in quotation marks.

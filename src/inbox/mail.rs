@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use mail_parser::{DateTime, MessageParser, MimeHeaders};
 use regex::bytes::Regex;
 
-use crate::files::inbox::names::readable;
+use crate::inbox::names::readable;
 
 /// What the header of a mail says.
 #[derive(Debug)]
