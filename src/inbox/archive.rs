@@ -1,10 +1,15 @@
 //! Unpacks a tar, gzip or zip archive from someone else.
 //!
+//! All formats have one rule for paths, that of GNU tar: a leading `/` or `../` is dropped, and a later `..` is refused.
+//!
 //! Symbolic links are created last, so no entry is written through one. Each is then followed to its end, and
 //! removed unless that lies inside.
 
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::fs::{self, File, Permissions};
 use std::io::{self, BufRead, BufReader, Read, Seek};
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Component, Path, PathBuf};
 
@@ -26,6 +31,8 @@ pub enum ArchiveError {
     TooMany,
     #[error("contains {}, which leads outside its folder", shown::quoted(&*.0.to_string_lossy()))]
     Outside(PathBuf),
+    #[error("contains two files that would both be unpacked as {}", shown::quoted(&*.0.to_string_lossy()))]
+    Ambiguous(PathBuf),
     #[error("cannot be unpacked: {}", .0.to_string().replace(shown::is_control, " "))]
     Io(#[from] io::Error),
     #[error("cannot be unpacked: {0}")]
@@ -117,7 +124,14 @@ pub fn unpack(
         return Err(ArchiveError::Format);
     }
     let folder = folder.canonicalize()?;
-    let mut target = Target { folder, is_skipped, usage, links: Vec::new(), left_out: Vec::new() };
+    let mut target = Target {
+        folder,
+        is_skipped,
+        usage,
+        origins: BTreeMap::new(),
+        links: Vec::new(),
+        left_out: Vec::new(),
+    };
     let mut file = BufReader::new(File::open(archive)?);
     match Format::of(file.fill_buf()?) {
         Some(Format::Zip) => target.read_zip(file)?,
@@ -153,6 +167,8 @@ struct Target<'a> {
     folder: PathBuf,
     is_skipped: fn(&str) -> bool,
     usage: &'a mut Usage,
+    /// For each file, the folder that was dropped from its name.
+    origins: BTreeMap<PathBuf, PathBuf>,
     /// The name and the content of each symbolic link.
     links: Vec<(PathBuf, PathBuf)>,
     left_out: Vec<PathBuf>,
@@ -185,24 +201,18 @@ impl Target<'_> {
     fn read_tar(&mut self, stream: impl Read) -> Result<(), ArchiveError> {
         for entry in tar::Archive::new(stream).entries()? {
             let mut entry = entry?;
-            let name = entry.path()?.into_owned();
+            let kind = entry.header().entry_type();
             let size = entry.size();
-            let Some(path) = self.admit(&name, size)? else { continue };
-            let link = entry.link_name()?.unwrap_or_default().into_owned();
-            match entry.header().entry_type() {
+            let Some(name) = self.admit(&entry.path_bytes(), size, kind.is_dir())? else {
+                continue;
+            };
+            let path = self.folder.join(&name);
+            let link = entry.link_name_bytes().unwrap_or_default();
+            match kind {
                 EntryType::Directory => fs::create_dir_all(path)?,
-                EntryType::Symlink => self.links.push((name, link)),
+                EntryType::Symlink => self.links.push((name, OsStr::from_bytes(&link).into())),
                 // tar writes a file that was named twice as a link to itself.
-                EntryType::Link if link == name => {}
-                EntryType::Link if !is_inside(&link) || !self.folder.join(&link).is_file() => {
-                    self.left_out.push(name);
-                }
-                EntryType::Link if !path.exists() => {
-                    let original = self.folder.join(link);
-                    // Its reader has the work of a copy.
-                    self.usage.add(0, original.metadata()?.len())?;
-                    fs::hard_link(original, path)?;
-                }
+                EntryType::Link if !path.exists() => self.create_hard_link(name, &link)?,
                 EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
                     write(&path, entry.header().mode()?, size, &mut entry)?;
                 }
@@ -214,17 +224,13 @@ impl Target<'_> {
 
     fn read_zip(&mut self, file: impl Read + Seek) -> Result<(), ArchiveError> {
         let mut archive = ZipArchive::new(file)?;
-        // `zip -r ../NAME.zip ../lab` keeps the way to the lab in each name.
-        let steps_up = |name: &str| name.split('/').take_while(|part| *part == "..").count();
-        let shared_steps = archive.file_names().flatten().map(|name| steps_up(&name)).min();
-        let way = "../".repeat(shared_steps.unwrap_or(0));
         for index in 0..archive.len() {
             let mut entry = archive.by_index(index)?;
-            // Some programs for Windows write its separator.
-            let name = entry.name()?.replace('\\', "/");
-            let name = PathBuf::from(name.strip_prefix(&way).unwrap_or(&name));
             let size = entry.size();
-            let Some(path) = self.admit(&name, size)? else { continue };
+            let Some(name) = self.admit(entry.name()?.as_bytes(), size, entry.is_dir())? else {
+                continue;
+            };
+            let path = self.folder.join(&name);
             if entry.is_dir() {
                 fs::create_dir_all(path)?;
             } else if entry.is_symlink() {
@@ -236,21 +242,44 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Counts an entry, and creates the folders above it. Returns its path, unless it is skipped.
-    fn admit(&mut self, name: &Path, size: u64) -> Result<Option<PathBuf>, ArchiveError> {
-        if !is_inside(name) {
-            return Err(ArchiveError::Outside(name.to_owned()));
-        }
-        let is_skipped = name.iter().any(|part| (self.is_skipped)(&part.to_string_lossy()));
-        let path = self.folder.join(name);
+    /// Counts an entry, and creates the folders above it. Returns its path inside the folder, unless it is skipped.
+    fn admit(
+        &mut self,
+        written: &[u8],
+        size: u64,
+        is_folder: bool,
+    ) -> Result<Option<PathBuf>, ArchiveError> {
+        let EntryName { origin, inside } = EntryName::parse(written)?;
+        // An entry such as `/` is the folder itself.
+        let is_skipped = inside.as_os_str().is_empty()
+            || inside.iter().any(|part| (self.is_skipped)(&part.to_string_lossy()));
+        let path = self.folder.join(&inside);
         let new_folders =
             path.ancestors().skip(1).take_while(|above| !is_skipped && !above.exists());
         self.usage.add(1 + new_folders.take(ENTRIES_MAX).count(), size)?;
         if is_skipped {
             return Ok(None);
         }
+        // `run` and `../run` are two files, and one would replace the other unnoticed.
+        if !is_folder
+            && self.origins.insert(inside.clone(), origin.clone()).is_some_and(|old| old != origin)
+        {
+            return Err(ArchiveError::Ambiguous(inside));
+        }
         path.parent().map_or(Ok(()), fs::create_dir_all)?;
-        Ok(Some(path))
+        Ok(Some(inside))
+    }
+
+    /// Links a name to an earlier entry. Leaves it out if there is no such file.
+    fn create_hard_link(&mut self, name: PathBuf, original: &[u8]) -> Result<(), ArchiveError> {
+        let original = EntryName::parse(original).map(|own| self.folder.join(own.inside));
+        let Some(original) = original.ok().filter(|path| path.is_file()) else {
+            self.left_out.push(name);
+            return Ok(());
+        };
+        // Its reader has the work of a copy.
+        self.usage.add(0, original.metadata()?.len())?;
+        Ok(fs::hard_link(original, self.folder.join(name))?)
     }
 
     fn create_links(mut self) -> Result<Vec<PathBuf>, ArchiveError> {
@@ -268,8 +297,32 @@ impl Target<'_> {
     }
 }
 
-fn is_inside(name: &Path) -> bool {
-    name.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+/// The path of an entry, in two parts.
+struct EntryName {
+    /// The way from where the archive was made, such as `../` after `zip -r NAME.zip ../lab`.
+    origin: PathBuf,
+    /// The rest, which stays inside any folder.
+    inside: PathBuf,
+}
+
+impl EntryName {
+    fn parse(written: &[u8]) -> Result<Self, ArchiveError> {
+        // Some programs for Windows write its separator.
+        let bytes: Vec<_> =
+            written.iter().map(|&byte| if byte == b'\\' { b'/' } else { byte }).collect();
+        let path = Path::new(OsStr::from_bytes(&bytes));
+        let mut origin = PathBuf::new();
+        let mut inside = PathBuf::new();
+        for part in path.components() {
+            match part {
+                Component::CurDir => {}
+                Component::Normal(name) => inside.push(name),
+                _ if inside.as_os_str().is_empty() => origin.push(part),
+                _ => return Err(ArchiveError::Outside(path.to_owned())),
+            }
+        }
+        Ok(Self { origin, inside })
+    }
 }
 
 /// Writes a file. Of its mode, only the permission to execute counts.

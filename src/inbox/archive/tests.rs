@@ -2,7 +2,7 @@ use std::io::{Cursor, Write};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use tar::EntryType::{Link, Regular, Symlink};
+use tar::EntryType::{Directory, Link, Regular, Symlink};
 use tempfile::TempDir;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
@@ -48,6 +48,8 @@ fn zip(entries: &[Entry]) -> Vec<u8> {
         if kind == Regular {
             archive.start_file(name, options).unwrap();
             archive.write_all(text.as_bytes()).unwrap();
+        } else if kind == Directory {
+            archive.add_directory(name, options).unwrap();
         } else {
             archive.add_symlink(name, text, options).unwrap();
         }
@@ -88,12 +90,25 @@ fn files_and_inner_links_arrive() {
 }
 
 #[test]
-fn a_zip_file_from_a_neighbouring_folder_arrives() {
-    let lab = (Regular, "../../lab/run", "text");
-    let (outer, _) = unpacked(&zip(&[lab])).unwrap();
-    assert!(outer.path().join("inner/lab/run").is_file());
-    let error = unpacked(&zip(&[lab, (Regular, "../new", "text")])).unwrap_err();
-    assert!(error.ends_with("which leads outside its folder"), "{error}");
+fn the_way_to_the_files_is_dropped_in_every_format() {
+    for pack in [tar, tgz, zip] {
+        for name in ["../lab/run", "../../lab/run", "./../lab/run", "/lab/run", "..\\lab\\run"] {
+            let entries = [
+                (Directory, "/", ""),
+                (Directory, "../", ""),
+                (Regular, name, "text"),
+                (Regular, "report", "other"),
+            ];
+            let (outer, _) = unpacked(&pack(&entries)).unwrap();
+            let read = |name| fs::read_to_string(outer.path().join("inner").join(name)).unwrap();
+            assert_eq!([read("lab/run"), read("report")], ["text", "other"], "{name}");
+        }
+        let twice = [(Regular, "run", "text"), (Regular, "../run", "other")];
+        assert!(unpacked(&pack(&twice)).unwrap_err().ends_with("both be unpacked as \"run\""));
+    }
+    let linked = [(Regular, "../lab/run", "text"), (Link, "../lab/start", "../lab/run")];
+    let (outer, _) = unpacked(&tar(&linked)).unwrap();
+    assert_eq!(fs::read_to_string(outer.path().join("inner/lab/start")).unwrap(), "text");
 }
 
 #[test]
@@ -105,9 +120,13 @@ fn nothing_leads_outside() {
         &[(Symlink, "a", "here/.."), (Symlink, "here", ".")],
     ];
     for pack in [tar, zip] {
-        for name in ["a/../../new", "/dev/null/new"] {
+        for name in ["a/../../new", "../a/../../new", "a\\..\\..\\new"] {
             let error = unpacked(&pack(&[(Regular, name, "text")])).unwrap_err();
             assert!(error.ends_with("which leads outside its folder"), "{name}: {error}");
+        }
+        for (name, inside) in [("../archive", "archive"), ("/dev/null/new", "dev/null/new")] {
+            let (outer, _) = unpacked(&pack(&[(Regular, name, "text")])).unwrap();
+            assert!(outer.path().join("inner").join(inside).is_file(), "{name}");
         }
         for entries in links {
             let (outer, left_out) = unpacked(&pack(entries)).unwrap();
