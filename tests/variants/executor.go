@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	maxDepth   = 50
-	stackDepth = 1000 // as in Python
+	commitDelay = 10 * time.Millisecond
+	maxDepth    = 50
+	stackDepth  = 1000 // as in Python
 )
 
 // executor applies committed instances to the store, in the order of their dependencies.
@@ -44,6 +45,9 @@ func (e *executor) onCommitted(inst *instance) {
 			}
 		}
 		return
+	}
+	if slowCommits.on && len(e.waiting) > 0 {
+		time.Sleep(commitDelay)
 	}
 	roots := append(e.waiting[inst.id], inst)
 	delete(e.waiting, inst.id)

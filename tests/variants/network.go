@@ -39,6 +39,10 @@ func newNetwork(id uint32, endpoints []string) *network {
 		bigChannel:  make(chan event, channelCapacity),
 		connections: make([]*grpc.ClientConn, len(endpoints)),
 	}
+	if slowCommits.on {
+		// The backlog stays in its stream, where the message of another peer can overtake it.
+		n.bigChannel = make(chan event)
+	}
 	for range endpoints {
 		n.outChannels = append(n.outChannels, make(chan *pb.Envelope, channelCapacity))
 	}

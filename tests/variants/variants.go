@@ -75,6 +75,7 @@ var (
 	dialThenServe         = define("dial-then-serve")
 	awaitHigherIds        = define("await-higher-ids")
 	slowExecution         = define("slow-execution")
+	slowCommits           = define("slow-commits")
 	emptyGreeting         = define("empty-greeting")
 )
 

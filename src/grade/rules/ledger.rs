@@ -59,7 +59,8 @@ pub struct Value {
 /// A PreAcceptReply.
 #[derive(Clone, Copy, Debug)]
 pub struct Reply {
-    pub(super) from: ReplicaId,
+    /// The sender.
+    pub from: ReplicaId,
     pub(super) to: ReplicaId,
     /// The attributes that the sender has recorded.
     pub attributes: Attributes,
@@ -93,6 +94,11 @@ impl Ledger {
             None => Operation::Delete(key.clone()),
         };
         self.proposed.get(&write)?.last().copied()
+    }
+
+    /// Returns the last instance in which an operation was proposed.
+    pub fn last_with(&self, operation: &Operation) -> Option<&Instance> {
+        self.get(*self.proposed.get(operation)?.last()?)
     }
 
     /// Returns the instances that the decided deps of an instance name.

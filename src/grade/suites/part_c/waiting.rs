@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use crate::grade::rules::{Instance, Ledger};
 use crate::grade::suites::trial::{Checked, Stop, Trial};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
@@ -99,13 +100,26 @@ pub fn chains(trial: &mut Trial) -> Checked {
     let links = (0..SHORT_CHAIN).map(|_| vec![trial.put(&key)]).collect();
     // The builder needs the late replica, so a slow one gets a shorter chain.
     let [builder, late, first] = leader_and_peers(trial)?;
-    let length = build_chain(trial, [first, builder, late], links, SHORT_CHAIN_TIME)?;
+    let chain = build_chain(trial, [first, builder, late], links, SHORT_CHAIN_TIME)?;
     trial.read_everywhere(&[key])?;
-    if length < SHORT_CHAIN { Err(stayed_short(length)) } else { deep_chain(trial) }
+    if chain.length < SHORT_CHAIN { Err(stayed_short(chain.length)) } else { deep_chain(trial) }
+}
+
+/// A chain at the moment before its first Commit is released.
+struct Chain {
+    length: usize,
+    /// Whether the late replica has shown that it has read the other Commits.
+    is_read: bool,
+    /// Whether it has left the read unanswered. It may have fetched the first decision from a peer.
+    is_waiting: bool,
 }
 
 fn stayed_short(length: usize) -> Stop {
-    Stop::NotReached(format!("the chain reached {length} of {DEEP_CHAIN} instances in time"))
+    not_seen(length, " in time")
+}
+
+fn not_seen(length: usize, rest: &str) -> Stop {
+    Stop::NotReached(format!("the chain reached {length} of {DEEP_CHAIN} instances{rest}"))
 }
 
 /// Only neighbours share a key, so no search has a shortcut. A replica fails if it crashes, gives a wrong answer or
@@ -116,7 +130,8 @@ fn deep_chain(trial: &mut Trial) -> Checked {
         keys.windows(2).map(|pair| vec![trial.put(&pair[1]), trial.put(&pair[0])]).collect();
     // The read commits while the chain waits.
     let [late, builder, first] = leader_and_peers(trial)?;
-    let length = build_chain(trial, [first, builder, late], links, DEEP_CHAIN_TIME)?;
+    let Chain { length, is_read, is_waiting } =
+        build_chain(trial, [first, builder, late], links, DEEP_CHAIN_TIME)?;
     if !trial.deliver_until(|_| true, |trial| trial.open_requests() == 0, EXECUTION_TIME)? {
         let unrelated = Operation::get(&trial.new_key());
         let probe = trial.request(late, vec![unrelated]).remove(0).request;
@@ -127,11 +142,16 @@ fn deep_chain(trial: &mut Trial) -> Checked {
     }
     trial.check_answers()?;
     if trial.open_requests() > 0 {
-        return Err(Stop::NotReached(format!(
-            "the chain reached {length} of {DEEP_CHAIN} instances, and {late} was still executing it"
-        )));
+        Err(not_seen(length, &format!(", and {late} was still executing it")))
+    } else if length < DEEP_CHAIN {
+        Err(stayed_short(length.max(SHORT_CHAIN)))
+    } else if !is_read {
+        Err(not_seen(length, &format!(", but {late} had not read them in time")))
+    } else if !is_waiting {
+        Err(not_seen(length, &format!(", but {late} did not wait for the late Commit")))
+    } else {
+        Ok(())
     }
-    if length < DEEP_CHAIN { Err(stayed_short(length.max(SHORT_CHAIN))) } else { Ok(()) }
 }
 
 /// Returns a replica, a peer that it asks, and the third one.
@@ -148,13 +168,13 @@ fn leader_and_peers(trial: &mut Trial) -> Checked<[ReplicaId; 3]> {
     Ok(if is_asked { [leader, one, other] } else { [leader, other, one] })
 }
 
-/// Commits as many links as time allows, and reads the last one at the replica that lacks the first. Returns the length.
+/// Commits as many links as time allows, and reads the last one at the replica that lacks the first.
 fn build_chain(
     trial: &mut Trial,
     [first, builder, late]: [ReplicaId; 3],
     links: Vec<Vec<Operation>>,
     limit: Duration,
-) -> Checked<usize> {
+) -> Checked<Chain> {
     let passes = |envelope: &Envelope| !is_commit(envelope, first, late);
     trial.situation = Some(format!(
         "A Commit from {first} to {late} is late, and a chain of up to {} instances depends on it.",
@@ -162,9 +182,9 @@ fn build_chain(
     ));
     let deadline = Instant::now() + limit;
     let mut length = 0;
-    let mut read = Vec::new();
+    let mut write = links[0][0].clone();
     for link in links {
-        read = vec![Operation::get(link[0].key())];
+        write = link[0].clone();
         trial.request(if length == 0 { first } else { builder }, link);
         if !trial.await_answers(passes)? {
             break;
@@ -174,9 +194,22 @@ fn build_chain(
             break;
         }
     }
-    trial.propose(late, read)?;
+    let read = Operation::get(write.key());
+    trial.propose(late, vec![read.clone()])?;
+    // The first Commit has a link of its own, on which it would overtake the backlog of a slow replica.
+    let is_read = |trial: &Trial| has_read_chain(trial.ledger(), late, &write, &read);
+    trial.deliver_until(passes, is_read, deadline.saturating_duration_since(Instant::now()))?;
     trial.settle(passes)?;
-    Ok(length)
+    Ok(Chain { length, is_read: is_read(trial), is_waiting: trial.open_requests() > 0 })
+}
+
+/// Returns whether the late replica has reacted to a message that follows the chain on the builder's link: to the
+/// PreAccept of the last write, or to the reply for its own read. Its other link is blocked.
+fn has_read_chain(ledger: &Ledger, late: ReplicaId, write: &Operation, read: &Operation) -> bool {
+    let has_replied = |write: &Instance| write.replies.iter().any(|reply| reply.from == late);
+    let has_quorum = |read: &Instance| read.decision.is_some() || !read.accepts.is_empty();
+    ledger.last_with(write).is_some_and(has_replied)
+        || ledger.last_with(read).is_some_and(has_quorum)
 }
 
 fn is_commit(envelope: &Envelope, from: ReplicaId, to: ReplicaId) -> bool {
