@@ -38,6 +38,9 @@ fn long_every_step_of_a_lesson_opens_with_its_text() {
             start.truncate(80);
             let shown = letters(&user.rows_of(PaneId::Lesson).unwrap().concat());
             assert!(shown.contains(&start), "{}", user.text());
+            // The name suggests an execution, also when the sender has had none.
+            let cluster = user.rows_of(PaneId::Cluster).unwrap_or_default().concat();
+            assert!(!cluster.contains("Executed") || shown.contains("Executed"), "{}", user.text());
             user.press(if step.question.is_some() { "a n" } else { "n" });
         }
     }
