@@ -2,8 +2,8 @@
 //!
 //! Each entry of the folder is the upload of one student, a known extra such as `.DS_Store`, or reported as unread.
 //! Its owner is the student that one of the course `sites` has put into its name, the sender of a `mail`, or else
-//! what `names` leaves of its name. An `opener` unpacks each `item` that contains others, such as an `archive`. An
-//! entry that has a whole `class` is split first.
+//! what `names` leaves of its name. An `opener` unpacks each `item` that contains others, such as an `archive`, into
+//! the `room`. An entry that has a whole `class` is split first.
 
 mod archive;
 mod class;
@@ -11,6 +11,7 @@ mod item;
 mod mail;
 mod names;
 mod opener;
+mod room;
 mod sites;
 
 use std::collections::BTreeMap;
@@ -18,13 +19,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 pub use crate::inbox::class::is_class;
-pub use crate::inbox::item::{Content, Item};
-pub use crate::inbox::names::{is_archive_name, is_document_name};
+pub use crate::inbox::item::{Content, Item, listed};
+pub use crate::inbox::names::{is_archive_name, is_document_name, printable, quoted};
 pub use crate::inbox::opener::{Notes, Opener};
+pub use crate::inbox::room::Room;
 
 use crate::inbox::mail::{Head, Sender};
 use crate::inbox::sites::SiteName;
-use epaxos_protocol::command::shown;
 
 /// The work of a class.
 #[derive(Debug, Default)]
@@ -33,6 +34,8 @@ pub struct Inbox {
     pub students: BTreeMap<String, Student>,
     /// A sentence about each file that belongs to nobody.
     pub unread: Vec<String>,
+    /// Whether one of these files has the work of several students, who then have no row.
+    pub lacks_students: bool,
 }
 
 /// What one student has handed in.
@@ -43,6 +46,21 @@ pub struct Student {
     /// Whether a course site names the student. A mere file may as well be the teacher's.
     pub is_enrolled: bool,
 }
+
+impl Student {
+    /// Returns whether the uploads may hold the work of several people, as a folder `late` does.
+    pub fn may_be_several(&self) -> bool {
+        let mut contents = self.uploads.iter().map(|upload| upload.item.content());
+        !self.is_enrolled && contents.any(|own| matches!(own, Content::Folder | Content::Archive))
+    }
+}
+
+/// The doubt about a folder or an archive that stands alone.
+pub const MAY_BE_CLASS: &str = "this counts as one student; if it is the class, name the folder with their files \
+                                (unpack an archive first)";
+
+/// The failure of a command whose inbox [lacks students](Inbox::lacks_students).
+pub const LACKS_STUDENTS: &str = "a file with the work of several students was not read";
 
 /// A file or a folder of a student.
 #[derive(Clone, Debug)]
@@ -61,11 +79,11 @@ impl Upload {
 }
 
 impl Inbox {
-    /// Reads a folder or a single file, without the files `of_teacher`. Unpacks below `room`, if there is one.
-    pub fn read(path: &Path, of_teacher: &[&Path], room: Option<&Path>) -> io::Result<Self> {
+    /// Reads a folder or a single file, without the files `of_teacher`. Unpacks into `room`, if there is one.
+    pub fn read(path: &Path, of_teacher: &[&Path], room: Option<&Room>) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
         let mut items = if path.is_file() {
-            vec![Item { path: path.canonicalize()?, ..Item::at(&path) }]
+            vec![Item::named(&path)]
         } else {
             Item { label: String::new(), path }.children()?
         };
@@ -73,34 +91,67 @@ impl Inbox {
             of_teacher.iter().filter_map(|file| file.canonicalize().ok()).collect();
         items.retain(|item| !item.path.canonicalize().is_ok_and(|file| of_teacher.contains(&file)));
         let mut inbox = Self::default();
-        let items = items.into_iter().flat_map(|item| inbox.uploads_in(item, room)).collect();
-        inbox.assign(items);
+        inbox.add_entries(items, room);
         Ok(inbox)
     }
 
+    /// Reads an archive as the folder from which it was made.
+    pub fn read_packed(archive: &Item, room: &Room) -> Self {
+        let mut inbox = Self::default();
+        let mut entries = inbox.parts(archive, Some(room));
+        while let [only] = &entries[..]
+            && only.content() == Content::Folder
+            && sites::parse(only.name()).is_none()
+        {
+            entries = inbox.parts(only, Some(room));
+        }
+        let relabel = |entry: Item| Item { label: entry.name().to_owned(), ..entry };
+        inbox.add_entries(entries.into_iter().map(relabel).collect(), Some(room));
+        inbox
+    }
+
+    fn add_entries(&mut self, entries: Vec<Item>, room: Option<&Room>) {
+        let items = entries.into_iter().flat_map(|entry| self.uploads_in(entry, room)).collect();
+        self.assign(items);
+    }
+
     /// Returns an entry of the folder, or its parts if they belong to several students.
-    fn uploads_in(&mut self, item: Item, room: Option<&Path>) -> Vec<Item> {
+    fn uploads_in(&mut self, item: Item, room: Option<&Room>) -> Vec<Item> {
         if item.name().starts_with('.') {
             self.unread.push(format!("{item} is hidden; rename it if it should count"));
             return Vec::new();
         }
-        if sites::parse(item.name()).is_some() || !is_class(&item) {
+        // Without a room, a packed class gets a row that says to unpack it.
+        let can_open = room.is_some() || item.path.is_dir();
+        if sites::parse(item.name()).is_some() || !can_open || !is_class(&item, room) {
             return vec![item];
         }
-        let mut opener = Opener::new(room, Notes::default());
-        let folder = if item.path.is_dir() { Ok(item.clone()) } else { opener.open(&item, 0) };
-        // As the upload of a student, it gets a row with the reason.
-        let Ok(folder) = folder else { return vec![item] };
-        let parts = opener.children(&folder);
-        self.unread.extend(opener.finish().files);
+        let parts = self.parts(&item, room);
         parts.into_iter().flat_map(|part| self.uploads_in_part(part, room)).collect()
     }
 
-    fn uploads_in_part(&mut self, part: Item, room: Option<&Path>) -> Vec<Item> {
+    fn uploads_in_part(&mut self, part: Item, room: Option<&Room>) -> Vec<Item> {
         match part.content() {
             Content::Folder | Content::Mailbox => self.uploads_in(part, room),
             _ => vec![part],
         }
+    }
+
+    /// Returns the entries of a folder or a file with the work of several students.
+    fn parts(&mut self, class: &Item, room: Option<&Room>) -> Vec<Item> {
+        let mut opener = Opener::new(room, Notes::default());
+        let folder = if class.path.is_dir() { Ok(class.clone()) } else { opener.open(class, 0) };
+        let parts = match folder {
+            Ok(folder) => opener.children(&folder),
+            Err(error) => {
+                self.lacks_students = true;
+                opener.note(error.to_string());
+                Vec::new()
+            }
+        };
+        opener.keep_folders();
+        self.unread.extend(opener.finish().files);
+        parts
     }
 
     /// Gives each item to its owner.
@@ -159,12 +210,12 @@ impl Inbox {
         let mut rows: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for (upload, sender, _) in named {
             let name = names::stem(&upload.item.label).to_owned();
-            let note = format!("{} is from {}", upload.item, shown::name(&sender.to_string()));
+            let note = format!("{} is from {}", upload.item, printable(&sender.to_string()));
             let notes = &mut self.add(&name, upload).notes;
             notes.files.push(note);
             let own = rows.entry(sender.key()).or_default();
             if let Some(other) = own.first().filter(|other| **other != name) {
-                notes.doubts.push(format!("has the same sender as {}", shown::quoted(other)));
+                notes.doubts.push(format!("has the same sender as {}", quoted(other)));
             }
             own.push(name);
         }
@@ -187,7 +238,7 @@ impl Inbox {
                 Some(numbered) if has_namesake => {
                     let doubt = format!(
                         "several files were called {}; if they come from one student, count one row",
-                        shown::quoted(original)
+                        quoted(original)
                     );
                     self.add(&numbered, upload).notes.doubts.push(doubt);
                 }

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context, anyhow};
 
+use crate::cli::homework::search::Found;
 use crate::cli::output::warn_about;
 use epaxos_core::ClusterConfig;
 use epaxos_core::challenge::attempt::Attempt;
@@ -53,11 +54,7 @@ impl Judge {
     }
 
     /// Checks the runs from a file, or else from an argument. Returns a line about each.
-    pub fn check_runs(
-        &mut self,
-        file: Option<&Path>,
-        runs: Vec<Result<RunTree, String>>,
-    ) -> anyhow::Result<String> {
+    pub fn check_runs(&mut self, file: Option<&Path>, runs: Vec<Found>) -> anyhow::Result<String> {
         self.runs += 1;
         let name =
             file.map_or_else(|| format!("run {}", self.runs), |file| file.display().to_string());
@@ -68,7 +65,8 @@ impl Judge {
         warn_about(Path::new(&name), &skipped.collect::<Vec<_>>());
         let mut lines = Vec::new();
         let mut failures = Vec::new();
-        for run in runs {
+        for Found { inside, run } in runs {
+            let name = format!("{name}{}", inside.unwrap_or_default());
             match run.map_err(anyhow::Error::msg).and_then(|run| self.judge(&run)) {
                 Ok(verdict) => lines.push(format!("{name}: {verdict}")),
                 Err(error) => failures.push(format!("{name}: {error:#}")),

@@ -7,19 +7,20 @@ pub(super) mod search;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 
 use crate::cli::files::open_output;
-use crate::cli::homework::search::{Search, temporary_folder};
+use crate::cli::homework::search::Search;
 use crate::cli::output::{print, warn_about};
 use crate::cli::terminal;
 use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
-use crate::inbox::{Content, Inbox, Notes, Student};
+use crate::inbox::{
+    Content, Inbox, Item, LACKS_STUDENTS, MAY_BE_CLASS, Notes, Room, Student, printable,
+};
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
-use epaxos_protocol::command::shown;
 
 /// A challenge of the homework.
 pub(super) struct Task {
@@ -60,40 +61,34 @@ struct Column {
 }
 
 /// Prints the marks. Without tasks, these are the built-in challenges that any student has attempted.
-pub(super) fn mark(folder: &Path, mut tasks: Vec<Task>, csv: Option<&Path>) -> anyhow::Result<()> {
-    let room = temporary_folder()?;
+pub(super) fn mark(
+    folder: &Path,
+    mut tasks: Vec<Task>,
+    csv: Option<&Path>,
+    room: &Room,
+) -> anyhow::Result<()> {
     let of_teacher: Vec<_> = tasks.iter().map(|task| task.source.as_path()).chain(csv).collect();
-    let inbox = Inbox::read(folder, &of_teacher, Some(room.path()));
-    let Inbox { students, unread } =
-        inbox.with_context(|| format!("cannot read {}", folder.display()))?;
-    if students.is_empty() {
-        warn_about(folder, &unread);
-        bail!("{} is empty; it needs a file or a folder for each student", folder.display());
-    }
-    let may_be_class = students.len() == 1 && students.values().all(may_be_class);
+    let Inbox { students, unread, lacks_students } = read_class(folder, &of_teacher, room)?;
     let are_guessed = tasks.is_empty();
     if are_guessed {
         for source in CHALLENGES {
             tasks.push(Task { source: source.name.into(), start: Attempt::new(source.parse())? });
         }
     }
-    let submissions = judge_all(students, &tasks)?;
+    let submissions = judge_all(students, &tasks, room)?;
     let counted_tasks =
         if are_guessed { attempted(&submissions, &tasks) } else { (0..tasks.len()).collect() };
     let columns: Vec<_> = counted_tasks.into_iter().map(|task| Column::of(task, &tasks)).collect();
-    let mut sheet = MarkSheet {
+    let sheet = MarkSheet {
         rows: submissions.into_iter().map(|own| own.marks(&columns, are_guessed)).collect(),
         columns: columns.into_iter().map(|column| (column.name, column.points)).collect(),
         unread,
     };
-    if may_be_class {
-        let doubt = "this counts as one student; if it has the class, name the folder with their files instead";
-        sheet.rows[0].remarks.push(doubt.to_owned());
-    }
     let printed = print(&sheet.to_string());
     if let Some(file) = csv {
         open_output("--csv", file)?.write(&sheet.to_csv()?)?;
     }
+    ensure!(!lacks_students, LACKS_STUDENTS);
     match sheet.rows.iter().filter(|row| !row.reasons.is_empty()).count() {
         0 => Ok(printed?),
         failed => {
@@ -105,20 +100,37 @@ pub(super) fn mark(folder: &Path, mut tasks: Vec<Task>, csv: Option<&Path>) -> a
     }
 }
 
+/// Returns a class with at least one student.
+fn read_class(folder: &Path, of_teacher: &[&Path], room: &Room) -> anyhow::Result<Inbox> {
+    let name = folder.display();
+    let item = Item::named(folder);
+    let mut inbox = if item.content() == Content::Archive {
+        Inbox::read_packed(&item, room)
+    } else {
+        Inbox::read(folder, of_teacher, Some(room))
+            .with_context(|| format!("cannot read {name}"))?
+    };
+    match &mut inbox.students.values_mut().collect::<Vec<_>>()[..] {
+        [] => {
+            warn_about(folder, &inbox.unread);
+            ensure!(!inbox.lacks_students, LACKS_STUDENTS);
+            bail!("{name} is empty; it needs a file or a folder for each student");
+        }
+        [only] if only.may_be_several() => only.notes.doubts.push(MAY_BE_CLASS.to_owned()),
+        _ => {}
+    }
+    Ok(inbox)
+}
+
 fn judge_all(
     students: BTreeMap<String, Student>,
     tasks: &[Task],
+    room: &Room,
 ) -> anyhow::Result<Vec<Submission>> {
     let bar = terminal::progress_bar()?.with_message("marking");
     bar.set_length(students.len() as u64);
-    bar.wrap_iter(students.into_iter())
-        .map(|(name, student)| Submission::judge(&name, student, tasks))
-        .collect()
-}
-
-fn may_be_class(student: &Student) -> bool {
-    let mut contents = student.uploads.iter().map(|upload| upload.item.content());
-    !student.is_enrolled && contents.all(|own| matches!(own, Content::Folder | Content::Archive))
+    let students = bar.wrap_iter(students.into_iter());
+    Ok(students.map(|(name, student)| Submission::judge(&name, student, tasks, room)).collect())
 }
 
 /// Returns the indices of the tasks that any run is meant for.
@@ -137,31 +149,25 @@ impl Column {
         let source = &tasks[task].source;
         let namesakes = tasks.iter().filter(|other| other.source.file_stem() == source.file_stem());
         let name = if namesakes.count() > 1 { source.file_name() } else { source.file_stem() };
-        let name = shown::name(&name.unwrap_or_default().to_string_lossy());
+        let name = printable(&name.unwrap_or_default().to_string_lossy());
         Self { task, name, points: tasks[task].points() }
     }
 }
 
 impl Submission {
-    fn judge(name: &str, student: Student, tasks: &[Task]) -> anyhow::Result<Self> {
-        let room = temporary_folder()?;
+    fn judge(name: &str, student: Student, tasks: &[Task], room: &Room) -> Self {
+        let may_be_several = student.may_be_several();
         let mut runs = Vec::new();
-        let mut judge = |run: Result<RunTree, String>| {
+        let mut judge = |_: &Item, run: Result<RunTree, String>| {
             runs.extend(run.map(|run| tasks.iter().map(|task| task.verdict(&run)).collect()));
         };
-        let mut search = Search::new(room.path(), student.notes, &mut judge);
-        let mut sources = Vec::new();
+        let mut search = Search::new(room, student.notes, &mut judge);
         for upload in &student.uploads {
-            let before = search.found;
             search.read(&upload.item, 0);
-            sources.extend((search.found > before).then(|| upload.item.to_string()));
         }
         let has_unread = search.unread > 0;
-        let mut notes = search.finish();
-        if sources.len() > 1 {
-            notes.files.push(format!("{} count together", sources.join(" and ")));
-        }
-        Ok(Self { name: shown::name(name), runs, has_unread, notes })
+        let notes = search.finish(may_be_several);
+        Self { name: printable(name), runs, has_unread, notes }
     }
 
     /// The best run for each challenge counts. If the tasks `are_guessed`, any other run may deserve points too.
@@ -192,13 +198,13 @@ impl Submission {
         }
         let is_foreign = |run: &Verdicts| columns.iter().all(|own| run[own.task].is_none());
         let foreign = self.runs.iter().any(is_foreign).then(|| FOREIGN.to_owned());
-        let mut remarks = Vec::new();
+        let mut notes = self.notes;
         if !reasons.is_empty() || columns.is_empty() {
             reasons.extend(foreign);
         } else if are_guessed {
-            remarks.extend(foreign);
+            notes.doubts.extend(foreign);
         }
-        SheetRow { name: self.name, points, reasons, notes: self.notes, remarks }
+        SheetRow { name: self.name, points, reasons, notes, remarks: Vec::new() }
     }
 }
 

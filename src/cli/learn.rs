@@ -16,7 +16,7 @@ use crate::cli::homework::{self, Task, runs, search};
 use crate::cli::monitor;
 use crate::cli::output::{print, warn_about};
 use crate::files::{FileKind, read_text};
-use crate::inbox::{self, Content, Item};
+use crate::inbox::{self, Content, Item, Room};
 use crate::tools::lesson_site;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
@@ -30,11 +30,13 @@ pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
     if arguments.list {
         return list();
     }
-    if arguments.csv.is_some() || arguments.check.iter().any(|word| is_class(word)) {
-        return check_class(&arguments.check, arguments.csv.as_deref());
-    }
-    if !arguments.check.is_empty() {
-        return check(&arguments.check);
+    if arguments.csv.is_some() || !arguments.check.is_empty() {
+        let room = Room::default();
+        let words = &arguments.check;
+        if arguments.csv.is_some() || words.iter().any(|word| is_class(word, &room)) {
+            return check_class(words, arguments.csv.as_deref(), &room);
+        }
+        return check(words, &room);
     }
     if let Some(target) = &arguments.export {
         return export(&arguments.lesson, target);
@@ -173,13 +175,13 @@ fn list() -> anyhow::Result<()> {
 }
 
 /// Checks each lesson, challenge or run, and prints its result. Continues after one that fails.
-fn check(words: &[PathBuf]) -> anyhow::Result<()> {
+fn check(words: &[PathBuf], room: &Room) -> anyhow::Result<()> {
     let mut failed = 0;
     // A failure to print must not hide the verdict.
     let mut printed = Ok(());
     let mut judge = Judge::default();
     for word in words {
-        match check_one(word, &mut judge) {
+        match check_one(word, &mut judge, room) {
             Ok(report) => printed = printed.and_then(|()| print(&format!("{report}\n"))),
             Err(error) if words.len() == 1 => return Err(error),
             Err(error) => {
@@ -195,13 +197,12 @@ fn check(words: &[PathBuf]) -> anyhow::Result<()> {
     }
 }
 
-fn check_one(word: &Path, judge: &mut Judge) -> anyhow::Result<String> {
+fn check_one(word: &Path, judge: &mut Judge, room: &Room) -> anyhow::Result<String> {
     if let Some(run) = word.to_str().filter(|word| OpenedRun::is_one(word)) {
-        return judge.check_runs(None, vec![runs::open(run)]);
+        return judge.check_runs(None, vec![runs::open(run).into()]);
     }
-    let content = Item::at(word).content();
-    if content.is_wrapping() || content == Content::Document {
-        let (found, notes) = search::in_file(word)?;
+    if is_packed(word) {
+        let (found, notes) = search::in_file(word, room);
         warn_about(word, &notes.all().collect::<Vec<_>>());
         if found.is_empty() {
             bail!("{} has no link or token that could be read", word.display());
@@ -210,16 +211,16 @@ fn check_one(word: &Path, judge: &mut Judge) -> anyhow::Result<String> {
     }
     let text = match text_of(word) {
         Err(error) if word.is_file() => {
-            let (found, _) = search::in_file(word)?;
+            let (found, _) = search::in_file(word, room);
             return if found.is_empty() { Err(error) } else { judge.check_runs(Some(word), found) };
         }
         text => text?,
     };
     let name = word.display();
     if !is_of_author(word, &text) {
-        let mut found = search::in_text(&text)?;
+        let mut found = search::in_text(&text, room)?;
         if found.is_empty() && OpenedRun::is_one(&text) {
-            found.push(runs::open(&text));
+            found.push(runs::open(&text).into());
         }
         if !found.is_empty() {
             return judge.check_runs(Some(word), found);
@@ -253,30 +254,42 @@ fn is_of_author(file: &Path, text: &str) -> bool {
         || Lesson::parse(text).is_ok_and(|lesson| !lesson.steps.iter().all(is_prose))
 }
 
-/// A folder does not hide a built-in lesson or challenge with its name.
-fn is_class(word: &Path) -> bool {
-    let is_built_in =
-        named_by(word).is_some() || CHALLENGES.iter().any(|own| word.as_os_str() == own.name);
-    !is_built_in && (word.is_dir() || inbox::is_class(&Item::at(word)))
+/// Whether a file has its text in parts, as an archive, a mail or a document of an office suite does.
+fn is_packed(file: &Path) -> bool {
+    let content = Item::named(file).content();
+    content.is_wrapping() || content == Content::Document
 }
 
-/// Marks the folder among the words. The other words are the challenges.
-fn check_class(words: &[PathBuf], csv: Option<&Path>) -> anyhow::Result<()> {
+/// A folder does not hide a built-in lesson or challenge with its name.
+fn is_class(word: &Path, room: &Room) -> bool {
+    let is_built_in =
+        named_by(word).is_some() || CHALLENGES.iter().any(|own| word.as_os_str() == own.name);
+    !is_built_in && (word.is_dir() || inbox::is_class(&Item::named(word), Some(room)))
+}
+
+/// Marks the folder or the archive among the words. The other words are the challenges.
+fn check_class(words: &[PathBuf], csv: Option<&Path>, room: &Room) -> anyhow::Result<()> {
     let usage = "name the challenges, and one folder with a file or a folder for each student";
-    let (folders, sources): (Vec<_>, Vec<_>) = words.iter().partition(|word| is_class(word));
+    let (folders, sources): (Vec<_>, Vec<_>) = words
+        .iter()
+        .partition(|word| Item::named(word).content() == Content::Archive || is_class(word, room));
     let mut tasks = Vec::new();
     for source in sources {
         let name = source.display();
+        let no_challenge = UsageError(format!("{name} is no challenge; {usage}"));
+        if is_packed(source) {
+            bail!(no_challenge);
+        }
         let text = text_of(source)?;
         if !Challenge::is_one(&text) {
-            bail!(UsageError(format!("{name} is no challenge; {usage}")));
+            bail!(no_challenge);
         }
         let challenge = challenges::parse(source, &text)?;
         challenge.check().with_context(|| name.to_string())?;
         tasks.push(Task { source: source.clone(), start: Attempt::new(challenge)? });
     }
     let [folder] = folders[..] else { bail!(UsageError(usage.to_owned())) };
-    homework::mark(folder, tasks, csv)
+    homework::mark(folder, tasks, csv, room)
 }
 
 /// Writes lessons as a web site. Without names, these are the built-in ones.

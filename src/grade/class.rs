@@ -69,6 +69,8 @@ pub(crate) struct Course {
     pub notes: Vec<Notes>,
     /// A sentence about each file that belongs to no submission.
     pub unread: Vec<String>,
+    /// Whether one of these files has several submissions.
+    pub lacks_students: bool,
     pub scenarios: Vec<(String, Scenario)>,
     pub logs: Option<PathBuf>,
     pub quiet: Duration,
@@ -94,6 +96,7 @@ impl Course {
         Self {
             notes: vec![Notes::default(); submissions.len()],
             unread: Vec::new(),
+            lacks_students: false,
             submissions,
             scenarios: scenarios.collect(),
             logs,

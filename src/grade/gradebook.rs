@@ -11,9 +11,9 @@ use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, Te
 use serde_json::{Value, json};
 
 use crate::grade::class::{Class, Course, FinishedScenario, Marked};
-use crate::grade::evidence::Evidence;
 use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
 use crate::grade::marks::Marks;
+use crate::inbox::Notes;
 use epaxos_core::observe::count::counted;
 
 /// The results of a class so far.
@@ -112,17 +112,28 @@ impl Gradebook {
         named.filter_map(|((name, _), reason)| Some(format!("{name}: {}", reason?))).collect()
     }
 
-    /// Returns the tests that have not reached their situation, and the command that opens the first
-    /// failure of each scenario.
-    fn remarks(&self, submission: usize) -> Vec<String> {
-        let mut remarks = Vec::new();
-        for (index, (name, _)) in self.class.scenarios.iter().enumerate() {
-            let Some(marks) = self.marks(submission, index) else { continue };
-            remarks.extend(marks.unreached().map(|test| format!("{name}: not seen: {test}")));
-            let command = marks.evidence.first().and_then(Evidence::command);
-            remarks.extend(command.map(|command| format!("to see {name} fail: {command}")));
+    /// Returns the notes on the files of a submission. A test that has not reached its situation is a doubt too,
+    /// since it keeps its point.
+    fn notes(&self, submission: usize) -> Notes {
+        let mut notes = self.class.notes[submission].clone();
+        for (name, marks) in self.named_marks(submission) {
+            notes.doubts.extend(marks.unreached().map(|test| format!("{name}: not seen: {test}")));
         }
-        remarks
+        notes
+    }
+
+    /// Returns the command that opens the first failure of each scenario.
+    fn remarks(&self, submission: usize) -> Vec<String> {
+        let remarks = self.named_marks(submission).filter_map(|(name, marks)| {
+            Some(format!("to see {name} fail: {}", marks.evidence.first()?.command()?))
+        });
+        remarks.collect()
+    }
+
+    /// Returns the scenarios that have run, by name.
+    fn named_marks(&self, submission: usize) -> impl Iterator<Item = (&String, &Marks)> {
+        let scenarios = self.class.scenarios.iter().enumerate();
+        scenarios.filter_map(move |(index, (name, _))| Some((name, self.marks(submission, index)?)))
     }
 
     /// Returns the report for the author of a submission. Its paths begin in the folder of the submission's logs.
@@ -161,7 +172,7 @@ impl Gradebook {
             name: submission.name.clone(),
             points: (0..scenarios.len()).map(|own| Some(self.marks(index, own)?.points)).collect(),
             reasons: self.reasons(index),
-            notes: self.class.notes[index].clone(),
+            notes: self.notes(index),
             remarks: self.remarks(index),
         });
         let columns = scenarios.iter().map(|(name, scenario)| (name.clone(), scenario.maximum()));

@@ -27,6 +27,9 @@ impl StarterFile {
     }
 }
 
+/// The file of each starter into which a student writes the solution.
+pub const SOLUTIONS: [&str; 2] = ["replica/replica.go", "replica/replica.py"];
+
 /// Lists files of the package that keep their paths below a folder.
 macro_rules! files {
     ($folder:literal as $prefix:literal: $($path:literal),+) => {

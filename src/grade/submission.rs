@@ -2,6 +2,7 @@
 
 mod lab;
 mod program;
+mod second_labs;
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -12,8 +13,7 @@ pub use crate::grade::submission::program::PROGRAM;
 pub(crate) use crate::grade::submission::program::start_command;
 
 use crate::grade::processes::StartCommand;
-use crate::inbox::{Inbox, Notes};
-use epaxos_protocol::command::shown;
+use crate::inbox::{Inbox, MAY_BE_CLASS, Notes, Room, printable};
 
 /// The replica of one author.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,12 +38,15 @@ pub(crate) struct Submissions {
     pub rows: Vec<(Submission, Notes)>,
     /// A sentence about each file that belongs to no row.
     pub unread: Vec<String>,
+    /// Whether one of these files has several labs.
+    pub lacks_students: bool,
 }
 
 impl Submissions {
-    /// Finds the lab of each student, and unpacks it below `room`. `line` is that of [`submissions_in`].
-    pub fn of(inbox: Inbox, line: Option<&OsStr>, room: Option<&Path>) -> Self {
-        let Inbox { students, mut unread } = inbox;
+    /// Finds the lab of each student, and unpacks it into `room`. `line` is that of [`submissions_in`].
+    pub fn of(inbox: Inbox, line: Option<&OsStr>, room: Option<&Room>) -> Self {
+        let Inbox { students, mut unread, lacks_students } = inbox;
+        let is_alone = students.len() == 1;
         let mut rows = Vec::new();
         for (name, student) in students {
             let items = student.uploads.iter().map(|upload| &upload.item);
@@ -53,18 +56,21 @@ impl Submissions {
                 );
                 continue;
             }
-            let (start, notes) = lab::find(&name, student, line, room);
+            let may_be_class = is_alone && student.may_be_several();
+            let lab::Found { start, mut notes, labs } = lab::find(&name, student, line, room);
+            if may_be_class && labs > 1 {
+                notes.doubts.push(MAY_BE_CLASS.to_owned());
+            }
             rows.push((Submission { name, start }, notes));
         }
-        Self { rows, unread }
+        Self { rows, unread, lacks_students }
     }
 }
 
 /// Makes names distinct: a repeated name gets a number. Replaces control characters, which could
 /// destroy a table.
 pub fn distinct(names: impl IntoIterator<Item = String>) -> Vec<String> {
-    let plain = |name: String| name.replace(shown::is_control, "\u{fffd}");
-    let names: Vec<String> = names.into_iter().map(plain).collect();
+    let names: Vec<String> = names.into_iter().map(|name| printable(&name)).collect();
     let mut taken: BTreeSet<String> = names.iter().cloned().collect();
     let mut seen = BTreeSet::new();
     let distinct = names.into_iter().map(|name| {

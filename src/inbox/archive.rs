@@ -18,6 +18,7 @@ use tar::{EntryType, Header};
 use zip::ZipArchive;
 use zip::result::ZipError;
 
+use crate::inbox::names::quoted;
 use epaxos_protocol::command::shown;
 
 /// Why an archive was not unpacked. The message continues a sentence that begins with its name.
@@ -25,13 +26,13 @@ use epaxos_protocol::command::shown;
 pub enum ArchiveError {
     #[error("is not in the format tar, tar with gzip, or zip; unpack it into a folder of its own")]
     Format,
-    #[error("unpacks to more than {} MiB, which is the limit for all archives of a student", BYTES_MAX >> 20)]
+    #[error("unpacks to more than {} MiB, {LIMIT_ADVICE}", BYTES_MAX >> 20)]
     TooLarge,
-    #[error("has more than {ENTRIES_MAX} files, which is the limit for all archives of a student")]
+    #[error("has more than {ENTRIES_MAX} files, {LIMIT_ADVICE}")]
     TooMany,
-    #[error("contains {}, which leads outside its folder", shown::quoted(&*.0.to_string_lossy()))]
+    #[error("contains {}, which leads outside its folder", quoted(&.0.to_string_lossy()))]
     Outside(PathBuf),
-    #[error("contains two files that would both be unpacked as {}", shown::quoted(&*.0.to_string_lossy()))]
+    #[error("contains two files that would both be unpacked as {}", quoted(&.0.to_string_lossy()))]
     Ambiguous(PathBuf),
     #[error("cannot be unpacked: {}", .0.to_string().replace(shown::is_control, " "))]
     Io(#[from] io::Error),
@@ -40,7 +41,7 @@ pub enum ArchiveError {
 }
 
 /// The size and the number of the entries of several archives, with the skipped ones.
-#[derive(Debug, Default)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Usage {
     bytes: u64,
     entries: usize,
@@ -58,6 +59,16 @@ impl Usage {
         self.entries += entries;
         self.bytes += bytes;
         Ok(())
+    }
+
+    /// Like [`add`](Self::add).
+    pub fn include(&mut self, other: Self) -> Result<(), ArchiveError> {
+        self.add(other.entries, other.bytes)
+    }
+
+    /// Returns what was added to an earlier value.
+    pub fn since(self, earlier: Self) -> Self {
+        Self { bytes: self.bytes - earlier.bytes, entries: self.entries - earlier.entries }
     }
 
     pub fn bytes_left(&self) -> u64 {
@@ -102,13 +113,31 @@ fn is_tar(start: &[u8]) -> bool {
     header.cksum().ok() == valid.cksum().ok()
 }
 
-/// Returns the names in a zip file, and none for any other file.
-pub fn names_in_zip(archive: &Path) -> Vec<String> {
-    let names = || -> Result<_, ZipError> {
+/// Returns the paths in a zip file, and none for any other file.
+pub fn paths_in_zip(archive: &Path) -> Vec<PathBuf> {
+    let paths = || -> Result<_, ZipError> {
         let archive = ZipArchive::new(BufReader::new(File::open(archive)?))?;
-        archive.file_names().map(|name| Ok(name?.into_owned())).collect()
+        let names =
+            archive.file_names().flatten().flat_map(|name| EntryName::parse(name.as_bytes()));
+        Ok(names.map(|name| name.inside).collect())
     };
-    names().unwrap_or_default()
+    paths().unwrap_or_default()
+}
+
+/// Returns the paths in a tar file up to its first error or a limit, and none for any other file.
+pub fn first_paths_in_tar(archive: &Path) -> Vec<PathBuf> {
+    let paths = || -> io::Result<_> {
+        let mut file = BufReader::new(File::open(archive)?);
+        let stream: Box<dyn Read> = match Format::of(file.fill_buf()?) {
+            Some(Format::Gzip) => Box::new(Gunzip(Some(GzDecoder::new(file)))),
+            _ => Box::new(file),
+        };
+        let mut archive = tar::Archive::new(stream.take(BYTES_MAX));
+        let entries = archive.entries()?.map_while(Result::ok).take(ENTRIES_MAX);
+        let names = entries.flat_map(|entry| EntryName::parse(&entry.path_bytes()));
+        Ok(names.map(|name| name.inside).collect())
+    };
+    paths().unwrap_or_default()
 }
 
 /// Unpacks an archive into an empty folder. Leaves out the files and folders whose names are skipped, and the links
@@ -333,6 +362,9 @@ fn write(path: &Path, mode: u32, size: u64, content: impl Read) -> io::Result<()
     }
     file.set_permissions(Permissions::from_mode(0o644 | mode & 0o111))
 }
+
+const LIMIT_ADVICE: &str =
+    "which is the limit for a student or a packed class; unpack it into a folder of its own";
 
 const BYTES_MAX: u64 = 256 << 20;
 

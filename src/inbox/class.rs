@@ -1,39 +1,39 @@
 //! Tells the work of several students from that of one.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
-use tempfile::TempDir;
-
-use crate::inbox::archive::names_in_zip;
+use crate::inbox::archive::{first_paths_in_tar, paths_in_zip};
 use crate::inbox::item::{Content, Item};
 use crate::inbox::opener::{Notes, Opener};
+use crate::inbox::room::Room;
 use crate::inbox::sites;
 
 /// Returns whether an item is a mailbox, a collection of mails, or the download from a course site.
-pub fn is_class(item: &Item) -> bool {
+pub fn is_class(item: &Item, room: Option<&Room>) -> bool {
+    let mut opener = Opener::new(room, Notes::default());
     match item.content() {
         Content::Mailbox => true,
-        // Its names also tell if it is too large to unpack.
-        Content::Archive if is_zipped_download(item) => true,
+        // The paths also tell if an archive is too large to unpack.
+        Content::Archive if are_of_download(&paths_in_zip(&item.path)) => true,
+        Content::Archive => match opener.preview(item) {
+            Some(folder) => has_class(&folder, &mut opener),
+            None => are_of_download(&first_paths_in_tar(&item.path)),
+        },
         // Apple Mail exports a folder.
         Content::Folder if item.path.extension().is_some_and(|own| own == "mbox") => true,
-        Content::Archive | Content::Folder => has_class(item).unwrap_or(false),
+        Content::Folder => has_class(item, &mut opener),
         _ => false,
     }
 }
 
-fn is_zipped_download(archive: &Item) -> bool {
-    let paths = names_in_zip(&archive.path);
-    let level = |depth| paths.iter().filter_map(move |path| path.split_terminator('/').nth(depth));
+fn are_of_download(paths: &[PathBuf]) -> bool {
+    let level = |depth| paths.iter().filter_map(move |path| path.iter().nth(depth)?.to_str());
     sites::is_download(level(0)) || sites::is_download(level(1))
 }
 
-/// Looks into a folder or an archive, and keeps nothing that it has unpacked.
-fn has_class(item: &Item) -> Option<bool> {
-    let room = TempDir::with_prefix("epaxos-class-").ok()?;
-    let mut opener = Opener::new(Some(room.path()), Notes::default());
-    let folder = if item.path.is_dir() { item.clone() } else { opener.open(item, 0).ok()? };
-    Some(is_download(&folder) || has_mails_of_class(&folder, &mut opener)?)
+fn has_class(folder: &Item, opener: &mut Opener) -> bool {
+    is_download(folder) || has_mails_of_class(folder, opener).unwrap_or(false)
 }
 
 fn is_download(folder: &Item) -> bool {
@@ -48,7 +48,7 @@ fn has_mails_of_class(folder: &Item, opener: &mut Opener) -> Option<bool> {
     let mut files = Vec::new();
     for file in opener.files_below(folder) {
         if file.content() == Content::Mailbox {
-            let mails = opener.open(&file, 1).ok()?;
+            let mails = opener.preview(&file)?;
             files.extend(opener.children(&mails));
         } else {
             files.push(file);

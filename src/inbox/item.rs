@@ -5,10 +5,9 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, Read};
 use std::path::{Path, PathBuf};
 
-use crate::inbox::archive::{Format, names_in_zip};
+use crate::inbox::archive::{Format, paths_in_zip};
 use crate::inbox::mail::{self, Head};
-use crate::inbox::names::{is_known_extra, readable};
-use epaxos_protocol::command::shown;
+use crate::inbox::names::{is_archive_name, is_document_name, is_known_extra, quoted, readable};
 
 /// A file or a folder. It displays as its label in quotation marks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,8 +41,10 @@ impl Content {
 }
 
 impl Item {
-    pub fn at(path: &Path) -> Self {
-        Self { label: readable(path.file_name().unwrap_or_default()), path: path.to_owned() }
+    /// Returns a file or a folder that the teacher has named, and so may be a link.
+    pub fn named(path: &Path) -> Self {
+        let label = readable(path.file_name().unwrap_or_default());
+        Self { label, path: path.canonicalize().unwrap_or_else(|_| path.to_owned()) }
     }
 
     /// Returns the last part of the label.
@@ -55,6 +56,12 @@ impl Item {
         let separator = if self.label.is_empty() { "" } else { "/" };
         let label = format!("{}{separator}{}", self.label, readable(below.as_os_str()));
         Self { label, path: self.path.join(below) }
+    }
+
+    /// Returns the folder that lies some levels above.
+    pub fn above(&self, levels: usize) -> Option<Self> {
+        let label = self.label.rsplitn(levels + 1, '/').nth(levels)?;
+        Some(Self { label: label.to_owned(), path: self.path.ancestors().nth(levels)?.to_owned() })
     }
 
     /// Returns the entries of a folder in order, without the known extras.
@@ -78,9 +85,9 @@ impl Item {
 
     fn content_of_file(&self) -> io::Result<Content> {
         let start = self.start()?;
-        let is_of_office = |name: &String| OFFICE_PARTS.contains(&name.as_str());
+        let is_of_office = |path: &PathBuf| OFFICE_PARTS.iter().any(|part| path == Path::new(part));
         Ok(match Format::of(&start) {
-            Some(Format::Zip) if names_in_zip(&self.path).iter().any(is_of_office) => {
+            Some(Format::Zip) if paths_in_zip(&self.path).iter().any(is_of_office) => {
                 Content::Document
             }
             Some(_) => Content::Archive,
@@ -102,6 +109,19 @@ impl Item {
 
     pub(super) fn mail_head(&self) -> Option<Head> {
         if self.content() == Content::Mail { Head::of(&self.start().ok()?) } else { None }
+    }
+
+    /// Returns whether it is worth opening. A file that only has the name of an archive gets the reason why it is none.
+    pub fn may_wrap(&self) -> bool {
+        let content = self.content();
+        content.is_wrapping() || content == Content::Plain && is_archive_name(self.name())
+    }
+
+    /// Returns whether it may be a part of a program.
+    pub fn is_source(&self) -> bool {
+        self.content() == Content::Plain
+            && !is_document_name(self.name())
+            && !is_archive_name(self.name())
     }
 
     /// Returns whether it is the text of a mail, and so no file of its own.
@@ -142,7 +162,16 @@ impl Item {
 
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&shown::quoted(&self.label))
+        f.write_str(&quoted(&self.label))
+    }
+}
+
+/// Names items in a sentence: `"a", "b" and "c"`.
+pub fn listed<'a>(items: impl IntoIterator<Item = &'a Item>) -> String {
+    let names: Vec<_> = items.into_iter().map(Item::to_string).collect();
+    match &names[..] {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        few => few.concat(),
     }
 }
 

@@ -6,6 +6,8 @@ use std::sync::LazyLock;
 use regex::Regex;
 use unicode_normalization::UnicodeNormalization;
 
+use epaxos_protocol::command::shown;
+
 /// Returns a name with composed accents. Bytes that are not UTF-8 count as Latin-1, so different ones stay apart.
 pub fn readable(name: &OsStr) -> String {
     let chunks = name.as_encoded_bytes().utf8_chunks();
@@ -13,6 +15,17 @@ pub fn readable(name: &OsStr) -> String {
         chunk.valid().chars().chain(chunk.invalid().iter().copied().map(char::from))
     });
     signs.nfc().collect()
+}
+
+/// Returns a name as it is, so that a teacher can search for it. Replaces only control characters, which could destroy
+/// a table.
+pub fn printable(name: &str) -> String {
+    name.replace(shown::is_control, "\u{fffd}")
+}
+
+/// Like [`printable`], in quotation marks.
+pub fn quoted(name: &str) -> String {
+    format!("\"{}\"", printable(name))
 }
 
 /// Returns whether a file or a folder comes from an operating system or a tool, and has no work of a student.

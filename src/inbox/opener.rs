@@ -11,13 +11,13 @@ use tempfile::TempDir;
 use crate::inbox::archive::{self, ArchiveError, Usage};
 use crate::inbox::item::{Content, Item};
 use crate::inbox::mail::{self, Head, Part};
-use crate::inbox::names::{is_known_extra, is_of_other_machine};
-use epaxos_protocol::command::shown;
+use crate::inbox::names::{is_known_extra, is_of_other_machine, printable};
+use crate::inbox::room::{Room, Unpacked};
 
 /// What the teacher should know about the files of a student.
 #[derive(Clone, Debug, Default)]
 pub struct Notes {
-    /// Why the row may not be that of exactly one student.
+    /// Why the mark may be wrong even if it is full: the row may not be that of exactly one student, or of one lab.
     pub doubts: Vec<String>,
     /// What has not counted, and why.
     pub files: Vec<String>,
@@ -41,25 +41,36 @@ pub enum OpenError {
 }
 
 pub struct Opener<'a> {
-    room: Option<&'a Path>,
+    room: Option<&'a Room>,
+    /// The opened files. They are removed with the opener, unless it keeps them.
+    folders: Vec<TempDir>,
     usage: Usage,
     senders: BTreeSet<String>,
     notes: Notes,
 }
 
 impl<'a> Opener<'a> {
-    /// Returns an opener that unpacks below `room`, and adds to some notes.
-    pub fn new(room: Option<&'a Path>, notes: Notes) -> Self {
-        Self { room, usage: Usage::default(), senders: BTreeSet::new(), notes }
+    /// Returns an opener that unpacks into `room`, and adds to some notes.
+    pub fn new(room: Option<&'a Room>, notes: Notes) -> Self {
+        Self { room, folders: Vec::new(), usage: Usage::default(), senders: BTreeSet::new(), notes }
     }
 
     pub fn note(&mut self, sentence: String) {
         self.notes.files.push(sentence);
     }
 
+    pub fn doubt(&mut self, sentence: String) {
+        self.notes.doubts.push(sentence);
+    }
+
+    /// Lets the files that are open last as long as the room.
+    pub fn keep_folders(&mut self) {
+        self.folders.drain(..).for_each(|folder| _ = folder.keep());
+    }
+
     pub fn finish(mut self) -> Notes {
         if self.senders.len() > 1 {
-            let senders: Vec<_> = self.senders.iter().map(|sender| shown::name(sender)).collect();
+            let senders: Vec<_> = self.senders.iter().map(|sender| printable(sender)).collect();
             self.notes.doubts.push(format!(
                 "the mails of {} count as one student; if they are several, save each mail in the folder of the class",
                 senders.join(" and ")
@@ -111,45 +122,77 @@ impl<'a> Opener<'a> {
         if depth >= DEPTH_MAX {
             return Err(OpenError::TooDeep(file.clone()));
         }
-        self.fill_folder(file, |opener, folder| match file.content() {
-            Content::Mailbox => {
-                let mailbox = opener.read(file)?;
-                opener.write(mail::split(&mailbox), folder)
-            }
-            Content::Mail => {
-                let mail = opener.read(file)?;
-                opener.senders.extend(Head::of(&mail).and_then(|head| Some(head.sender?.key())));
-                opener.write(mail::parts(&mail), folder)
-            }
-            _ => opener.unpack(file, folder),
-        })
+        let room = self.room.ok_or_else(|| OpenError::NoRoom(file.clone()))?;
+        let Unpacked { folder, left_out, .. } = self.unpack_once(room, file);
+        self.notes.files.extend(left_out);
+        self.adopt(file, folder)
+    }
+
+    /// Like [`open`](Self::open), but leaves the result in the room for the next opener of that file.
+    pub(super) fn preview(&mut self, file: &Item) -> Option<Item> {
+        let room = self.room?;
+        let unpacked = self.unpack_once(room, file);
+        let folder = unpacked.folder.as_ref().ok().map(|folder| labelled(folder, file));
+        room.keep(&file.path, unpacked);
+        folder
     }
 
     /// Copies single files into one folder, each under a new name. `owner` labels that folder.
     pub fn gather(&mut self, owner: &str, files: &[(&Item, &str)]) -> Result<Item, OpenError> {
-        self.fill_folder(
-            &Item { label: owner.to_owned(), path: PathBuf::new() },
-            |opener, folder| {
-                files.iter().enumerate().try_for_each(|(index, (file, name))| {
-                    opener.usage.add(1, file.path.metadata()?.len())?;
-                    fs::copy(&file.path, free_path(&folder.path, name, index))?;
-                    Ok(())
-                })
-            },
-        )
+        let owner = Item { label: owner.to_owned(), path: PathBuf::new() };
+        let room = self.room.ok_or_else(|| OpenError::NoRoom(owner.clone()))?;
+        let folder = room.new_folder().map_err(ArchiveError::Io).and_then(|folder| {
+            for (index, (file, name)) in files.iter().enumerate() {
+                self.usage.add(1, file.path.metadata()?.len())?;
+                fs::copy(&file.path, free_path(folder.path(), name, index))?;
+            }
+            Ok(folder)
+        });
+        self.adopt(&owner, folder)
     }
 
-    fn fill_folder(
+    fn adopt(
         &mut self,
         source: &Item,
-        fill: impl FnOnce(&mut Self, &Item) -> Result<(), ArchiveError>,
+        folder: Result<TempDir, ArchiveError>,
     ) -> Result<Item, OpenError> {
-        let room = self.room.ok_or_else(|| OpenError::NoRoom(source.clone()))?;
-        let filled = TempDir::with_prefix_in("", room).map_err(ArchiveError::Io).and_then(|own| {
-            fill(self, &Item { label: source.label.clone(), path: own.path().to_owned() })?;
-            Ok(Item { label: source.label.clone(), path: own.keep() })
+        let folder = folder.map_err(|error| OpenError::Unpacking(source.clone(), error))?;
+        let item = labelled(&folder, source);
+        self.folders.push(folder);
+        Ok(item)
+    }
+
+    /// Takes the content of a file from the room, or else unpacks it. Both count towards the limits.
+    fn unpack_once(&mut self, room: &Room, file: &Item) -> Unpacked {
+        if let Some(mut unpacked) = room.take(&file.path) {
+            if let Err(excess) = self.usage.include(unpacked.usage) {
+                unpacked.folder = Err(excess);
+            }
+            return unpacked;
+        }
+        let usage_before = self.usage;
+        let notes_before = self.notes.files.len();
+        let folder = room.new_folder().map_err(ArchiveError::Io).and_then(|folder| {
+            self.fill(&labelled(&folder, file), file)?;
+            Ok(folder)
         });
-        filled.map_err(|error| OpenError::Unpacking(source.clone(), error))
+        let left_out = self.notes.files.split_off(notes_before);
+        Unpacked { folder, usage: self.usage.since(usage_before), left_out }
+    }
+
+    fn fill(&mut self, folder: &Item, file: &Item) -> Result<(), ArchiveError> {
+        match file.content() {
+            Content::Mailbox => {
+                let mailbox = self.read(file)?;
+                self.write(mail::split(&mailbox), folder)
+            }
+            Content::Mail => {
+                let mail = self.read(file)?;
+                self.senders.extend(Head::of(&mail).and_then(|head| Some(head.sender?.key())));
+                self.write(mail::parts(&mail), folder)
+            }
+            _ => self.unpack(file, folder),
+        }
     }
 
     fn unpack(&mut self, file: &Item, folder: &Item) -> Result<(), ArchiveError> {
@@ -184,6 +227,11 @@ impl<'a> Opener<'a> {
     }
 }
 
+/// Returns a folder under the label of the file that it was made from.
+fn labelled(folder: &TempDir, source: &Item) -> Item {
+    Item { label: source.label.clone(), path: folder.path().to_owned() }
+}
+
 /// Returns a new path directly in a folder, for a name that a student has chosen. `index` counts the files.
 fn free_path(folder: &Path, name: &str, index: usize) -> PathBuf {
     let name = name.replace(['/', '\0'], "-");
@@ -197,3 +245,26 @@ const DEPTH_MAX: usize = 8;
 
 /// File systems allow 255.
 const NAME_BYTES_MAX: usize = 200;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_previewed_archive_is_not_unpacked_again_and_counts_for_its_owner() {
+        let mut archive = tar::Builder::new(tempfile::NamedTempFile::new().unwrap());
+        archive.append_path_with_name(file!(), "run").unwrap();
+        let archive = archive.into_inner().unwrap();
+        let file = Item::named(archive.path());
+        let room = Room::default();
+        let previewed = Opener::new(Some(&room), Notes::default()).preview(&file).unwrap();
+        fs::write(&archive, "").unwrap();
+
+        let mut owner = Opener::new(Some(&room), Notes::default());
+        assert_eq!(owner.open(&file, 0).unwrap(), previewed);
+        assert!(previewed.path.join("run").is_file());
+        assert!(owner.usage.bytes_left() < Usage::default().bytes_left());
+        owner.finish();
+        assert!(!previewed.path.exists());
+    }
+}

@@ -1,5 +1,6 @@
 //! `grade` and `learn --check` read a class as it arrives, and account for every file.
 
+mod doubts;
 mod packing;
 mod random;
 

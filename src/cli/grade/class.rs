@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::mpsc::channel;
 use std::thread;
 
-use anyhow::{Context, anyhow};
+use anyhow::{anyhow, bail, ensure};
 
 use crate::cli::arguments::GradeArguments;
 use crate::cli::error::UsageError;
@@ -20,16 +20,15 @@ use crate::grade::class::Course;
 use crate::grade::gradebook::Gradebook;
 use crate::grade::submission::{Submission, Submissions, distinct};
 use crate::grade::{StartCommand, kill_all};
-use crate::inbox::{Inbox, Notes};
+use crate::inbox::{Inbox, LACKS_STUDENTS, Notes, Room};
 use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
 
 /// Runs all submissions through all scenarios, and prints and writes the gradebook.
 pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     let interrupt = Interrupt::listen_and(kill_all)?;
-    let room = tempfile::Builder::new().prefix("epaxos-submissions-").tempdir();
-    let room = room.context("cannot create a temporary folder")?;
-    let class = Arc::new(read_class(arguments, room.path())?);
+    let room = Room::default();
+    let class = Arc::new(read_class(arguments, &room)?);
     // Reports an unwritable file before there are results to lose.
     let (csv, junit) = (&arguments.class.csv, &arguments.class.junit);
     let claim = |role, file: &Option<PathBuf>| {
@@ -59,6 +58,7 @@ pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     kill_all();
     interrupt.check()?;
     written?;
+    ensure!(!class.lacks_students, LACKS_STUDENTS);
     match (book.failed(), class.submissions.len()) {
         (0, _) => Ok(printed?),
         (failed, all) => {
@@ -123,8 +123,8 @@ fn write_reports(class: &Course, book: &Gradebook) -> anyhow::Result<()> {
 
 const REPORT: &str = "report.txt";
 
-/// Reads the scenarios, and finds the submissions. Unpacks archives below `room`.
-fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course> {
+/// Reads the scenarios, and finds the submissions. Unpacks archives into `room`.
+fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Course> {
     let own = &arguments.class;
     if arguments.tls.ca.is_some() {
         return Err(UsageError("--tls-ca does not work with submissions".to_owned()).into());
@@ -146,6 +146,7 @@ fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course>
         .collect();
     let mut notes = vec![Notes::default(); submissions.len()];
     let mut unread = Vec::new();
+    let mut lacks_students = false;
     if let Some(folder) = &own.submissions {
         let found = read_folder(folder, arguments, room)?;
         for (submission, own) in found.rows {
@@ -153,6 +154,7 @@ fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course>
             notes.push(own);
         }
         unread = found.unread;
+        lacks_students = found.lacks_students;
     }
     let distinct = distinct(submissions.iter().map(|submission| submission.name.clone()));
     for (submission, name) in submissions.iter_mut().zip(distinct) {
@@ -171,6 +173,7 @@ fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course>
         submissions,
         notes,
         unread,
+        lacks_students,
         scenarios: names.into_iter().zip(read).collect(),
         logs: arguments.logs.clone(),
         quiet: arguments.idle_timeout,
@@ -184,8 +187,8 @@ fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course>
 fn read_folder(
     folder: &Path,
     arguments: &GradeArguments,
-    room: &Path,
-) -> Result<Submissions, UsageError> {
+    room: &Room,
+) -> anyhow::Result<Submissions> {
     let name = folder.display();
     let outputs = [&arguments.class.csv, &arguments.class.junit, &arguments.logs];
     let outputs: Vec<_> = outputs.into_iter().filter_map(Option::as_deref).collect();
@@ -195,7 +198,8 @@ fn read_folder(
     // The table comes much later, and JSON has no place for these.
     warn_about(folder, &found.unread);
     if found.rows.is_empty() {
-        return Err(UsageError(format!(
+        ensure!(!found.lacks_students, LACKS_STUDENTS);
+        bail!(UsageError(format!(
             "{name} contains no submissions; each one needs its own folder or archive"
         )));
     }

@@ -4,34 +4,59 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Context;
-use tempfile::{NamedTempFile, TempDir};
+use tempfile::NamedTempFile;
 
 use crate::cli::homework::runs;
 use crate::files::{FileKind, ReadError, read_any_text};
-use crate::inbox::{Content, Item, Notes, Opener};
+use crate::inbox::{Content, Item, MAY_BE_CLASS, Notes, Opener, Room, listed, printable};
 use epaxos_core::timeline::tree::RunTree;
-use epaxos_protocol::command::shown;
 
-/// A run, or why it does not open.
-type Found = Result<RunTree, String>;
+/// A run in a file or in an argument.
+pub struct Found {
+    /// The path inside an archive that may have the runs of several students.
+    pub inside: Option<String>,
+    /// The run, or why it does not open.
+    pub run: Result<RunTree, String>,
+}
+
+impl From<Result<RunTree, String>> for Found {
+    fn from(run: Result<RunTree, String>) -> Self {
+        Self { inside: None, run }
+    }
+}
+
+/// Takes each run with its file at once, since runs are large.
+type Take<'a> = &'a mut dyn FnMut(&Item, Result<RunTree, String>);
 
 pub struct Search<'a> {
     opener: Opener<'a>,
-    /// Takes each run at once, since runs are large.
-    take: &'a mut dyn FnMut(Found),
+    take: Take<'a>,
+    /// The files with a run that opens.
+    sources: Vec<Item>,
+    /// Whether a file or a run has not counted.
+    has_skipped: bool,
     /// The number of runs so far.
-    pub found: usize,
+    found: usize,
     /// The number of files that could not be read.
     pub unread: usize,
 }
 
 impl<'a> Search<'a> {
-    /// Returns a search that unpacks below `room`, and adds to some notes.
-    pub fn new(room: &'a Path, notes: Notes, take: &'a mut dyn FnMut(Found)) -> Self {
-        Self { opener: Opener::new(Some(room), notes), take, found: 0, unread: 0 }
+    /// Returns a search that unpacks into `room`, and adds to some notes.
+    pub fn new(room: &'a Room, notes: Notes, take: Take<'a>) -> Self {
+        let opener = Opener::new(Some(room), notes);
+        Self { opener, take, sources: Vec::new(), has_skipped: false, found: 0, unread: 0 }
     }
 
-    pub fn finish(self) -> Notes {
+    /// Names the files that make the mark. A single one needs that only beside files that may be of other students.
+    pub fn finish(mut self, may_be_several: bool) -> Notes {
+        match &self.sources[..] {
+            [only] if may_be_several && self.has_skipped => {
+                self.opener.doubt(format!("only {only} counts"));
+            }
+            [] | [_] => {}
+            several => self.opener.doubt(format!("{} count together", listed(several))),
+        }
         self.opener.finish()
     }
 
@@ -52,6 +77,7 @@ impl<'a> Search<'a> {
         match result {
             Err(reason) => {
                 self.unread += 1;
+                self.has_skipped = true;
                 self.opener.note(format!("not read: {reason}"));
             }
             Ok(()) if self.found + self.unread == before && !item.is_mail_text() => {
@@ -105,15 +131,18 @@ impl<'a> Search<'a> {
     fn read_text(&mut self, file: &Item, text: &str) {
         runs::in_text(text, &mut |run| {
             self.found += 1;
-            if let Err(reason) = &run {
-                self.note(file, reason);
+            match &run {
+                Err(reason) => self.note(file, reason),
+                Ok(_) if self.sources.last() == Some(file) => {}
+                Ok(_) => self.sources.push(file.clone()),
             }
-            (self.take)(run);
+            (self.take)(file, run);
         });
     }
 
     fn note(&mut self, file: &Item, remark: &str) {
-        self.opener.note(format!("{}: {remark}", shown::name(&file.label)));
+        self.has_skipped = true;
+        self.opener.note(format!("{}: {remark}", printable(&file.label)));
     }
 }
 
@@ -135,23 +164,28 @@ fn is_binary(text: &str) -> bool {
 }
 
 /// Returns the runs in the file of one student, and the notes on its parts.
-pub fn in_file(file: &Path) -> anyhow::Result<(Vec<Found>, Notes)> {
-    let room = temporary_folder()?;
+pub fn in_file(file: &Path, room: &Room) -> (Vec<Found>, Notes) {
+    let whole = Item::named(file);
     let mut runs = Vec::new();
-    let mut take = |run| runs.push(run);
-    let mut search = Search::new(room.path(), Notes::default(), &mut take);
-    search.read(&Item { path: file.canonicalize()?, ..Item::at(file) }, 0);
-    let notes = search.finish();
-    Ok((runs, notes))
+    let mut take = |part: &Item, run| runs.push((part.label.clone(), run));
+    let mut search = Search::new(room, Notes::default(), &mut take);
+    search.read(&whole, 0);
+    let is_archive = whole.content() == Content::Archive;
+    let mut notes = search.finish(is_archive);
+    let may_be_class = is_archive && !notes.doubts.is_empty();
+    if may_be_class {
+        notes.doubts.push(MAY_BE_CLASS.to_owned());
+    }
+    let found = runs.into_iter().map(|(label, run)| {
+        let inside = if may_be_class { label.strip_prefix(&whole.label) } else { None };
+        Found { inside: inside.map(printable), run }
+    });
+    (found.collect(), notes)
 }
 
 /// Returns the runs in a text, which may be a mail from a pipe.
-pub fn in_text(text: &str) -> anyhow::Result<Vec<Found>> {
+pub fn in_text(text: &str, room: &Room) -> anyhow::Result<Vec<Found>> {
     let mut file = NamedTempFile::new().context("cannot create a temporary file")?;
     file.write_all(text.as_bytes())?;
-    Ok(in_file(file.path())?.0)
-}
-
-pub fn temporary_folder() -> anyhow::Result<TempDir> {
-    TempDir::with_prefix("epaxos-homework-").context("cannot create a temporary folder")
+    Ok(in_file(file.path(), room).0)
 }

@@ -33,13 +33,18 @@ impl SheetRow {
         self.points.iter().flatten().sum()
     }
 
-    /// Returns the reasons in one line. A file that has not counted matters only if points are lost.
+    /// Returns the reasons in one line. A file that has not counted matters only if points are lost or in doubt.
     fn summary(&self) -> String {
-        let files = if self.reasons.is_empty() { &[] } else { &self.notes.files[..] };
-        let all = self.reasons.iter().chain(&self.notes.doubts).chain(files.iter().take(FILES_MAX));
-        let more =
-            (files.len() > FILES_MAX).then(|| format!("and {} more", files.len() - FILES_MAX));
-        all.map(|reason| in_one_line(reason)).chain(more).collect::<Vec<_>>().join("; ")
+        if self.reasons.is_empty() && self.notes.doubts.is_empty() {
+            return String::new();
+        }
+        let all = self.reasons.iter().chain(self.notes.all()).map(|reason| in_one_line(reason));
+        let mut line = all.collect::<Vec<_>>().join("; ");
+        if line.len() > CELL_BYTES_MAX {
+            line.truncate(line.floor_char_boundary(CELL_BYTES_MAX));
+            line += " ... the table has the rest";
+        }
+        line
     }
 }
 
@@ -123,5 +128,5 @@ fn line(name: &str, cells: impl Iterator<Item = String>, sum: String) -> Vec<Str
     [name.to_owned()].into_iter().chain(cells).chain([sum]).collect()
 }
 
-/// The most notes on files in one cell.
-const FILES_MAX: usize = 20;
+/// A cell of Excel holds 32,767 characters.
+const CELL_BYTES_MAX: usize = 32_000;

@@ -5,22 +5,26 @@
 use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use crate::grade::processes::StartCommand;
-use crate::grade::submission::program::{PROGRAM, nearest_programs, start_command};
+use crate::grade::submission::program::{PROGRAM, named_paths, nearest_programs, start_command};
+use crate::grade::submission::second_labs::SecondLabs;
 use crate::inbox::{
-    Content, Item, Notes, Opener, Student, Upload, is_archive_name, is_document_name,
+    Content, Item, Notes, Opener, Room, Student, Upload, is_document_name, listed, quoted,
 };
-use epaxos_protocol::command::shown;
 
-/// Returns the command that starts a student's replica, or why there is none.
-pub fn find(
-    name: &str,
-    student: Student,
-    line: Option<&OsStr>,
-    room: Option<&Path>,
-) -> (Result<StartCommand, String>, Notes) {
+/// What the files of a student contain.
+pub struct Found {
+    /// The command that starts the replica, or why there is none.
+    pub start: Result<StartCommand, String>,
+    pub notes: Notes,
+    /// The number of labs among which the choice was made.
+    pub labs: usize,
+}
+
+/// Finds the lab of a student, and unpacks it into `room`.
+pub fn find(name: &str, student: Student, line: Option<&OsStr>, room: Option<&Room>) -> Found {
     let mut uploads = student.uploads;
     // Only the teacher can put a link into the folder of the class.
     for Upload { item, .. } in &mut uploads {
@@ -30,12 +34,15 @@ pub fn find(
         opener: Opener::new(room, student.notes),
         line,
         seen: uploads.iter().map(|upload| upload.item.clone()).collect(),
+        searched: Vec::new(),
         used: Vec::new(),
         failures: Vec::new(),
     };
     let labs = search.in_uploads(name, &uploads);
-    let start = search.start(name, labs);
-    (start, search.finish())
+    let labs = search.without_copies(labs);
+    let start = search.start(name, &labs);
+    let second_labs = search.name_rivals(&labs, room);
+    Found { start, notes: search.finish(), labs: labs.len() + second_labs }
 }
 
 /// Returns whether a file is only to be read, such as a report.
@@ -47,18 +54,6 @@ pub fn is_document(item: &Item) -> bool {
     }
 }
 
-/// A file that only has the name of an archive gets the reason why it is none.
-fn is_wrapping(file: &Item) -> bool {
-    let content = file.content();
-    content.is_wrapping() || content == Content::Plain && is_archive_name(file.name())
-}
-
-fn is_source(file: &Item) -> bool {
-    file.content() == Content::Plain
-        && !is_document_name(file.name())
-        && !is_archive_name(file.name())
-}
-
 /// Returns the only folder in a folder, if all else is documents.
 fn only_folder(folder: &Item) -> Option<Item> {
     let mut entries = folder.children().ok()?;
@@ -68,11 +63,10 @@ fn only_folder(folder: &Item) -> Option<Item> {
 
 /// Returns where the teacher's command runs: in a student's folder, unless that only wraps the files that it names.
 fn working_folder(folder: &Item, line: &OsStr) -> Item {
-    let line = line.to_string_lossy();
-    let names = || line.split_whitespace().filter(|word| !word.starts_with('/') && *word != ".");
+    let names = named_paths(line);
     let mut nested = std::iter::successors(Some(folder.clone()), only_folder);
     nested
-        .find(|own| names().any(|name| own.path.join(name).exists()))
+        .find(|own| names.iter().any(|name| own.path.join(name).exists()))
         .unwrap_or_else(|| folder.clone())
 }
 
@@ -82,6 +76,8 @@ struct Search<'a> {
     line: Option<&'a OsStr>,
     /// The uploads, and the entries of the opened files.
     seen: Vec<Item>,
+    /// The folders in which the lab was sought: uploads, and opened files.
+    searched: Vec<Item>,
     /// The labs, and the files that were opened.
     used: Vec<PathBuf>,
     /// Why files could not be opened.
@@ -90,9 +86,8 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn in_uploads(&mut self, name: &str, uploads: &[Upload]) -> Vec<Item> {
-        let (wholes, files): (Vec<_>, Vec<_>) = uploads
-            .iter()
-            .partition(|upload| upload.item.path.is_dir() || is_wrapping(&upload.item));
+        let (wholes, files): (Vec<_>, Vec<_>) =
+            uploads.iter().partition(|upload| upload.item.path.is_dir() || upload.item.may_wrap());
         let mut labs = self.in_latest(wholes);
         if labs.is_empty() {
             labs = self.in_single_files(name, files);
@@ -125,7 +120,12 @@ impl Search<'_> {
                 } else {
                     "gives way to the folder"
                 };
-                self.opener.note(format!("not graded: {item} {reason} {}", chosen.item));
+                let sentence = format!("not graded: {item} {reason} {}", chosen.item);
+                // A file that only has the name of an archive cannot hold another lab.
+                match item.content() {
+                    Content::Plain => self.opener.note(sentence),
+                    _ => self.opener.doubt(sentence),
+                }
                 self.used.push(item.path.clone());
             }
         }
@@ -135,6 +135,7 @@ impl Search<'_> {
     /// Returns the labs in a folder or a wrapping file, which lies inside `depth` others.
     fn in_item(&mut self, item: &Item, depth: usize) -> Vec<Item> {
         if item.path.is_dir() {
+            self.searched.push(item.clone());
             return self.in_folder(item, depth);
         }
         self.used.push(item.path.clone());
@@ -142,6 +143,7 @@ impl Search<'_> {
             Ok(folder) => {
                 let entries = self.opener.children(&folder);
                 self.seen.extend_from_slice(&entries);
+                self.searched.push(folder.clone());
                 self.in_folder(&only_folder(&folder).unwrap_or(folder), depth + 1)
             }
             Err(error) => {
@@ -161,13 +163,13 @@ impl Search<'_> {
         let mut files = self.opener.files_below(folder);
         files.retain(|file| !file.name().starts_with('.'));
         if let Some(line) = self.line
-            && files.iter().any(is_source)
+            && files.iter().any(Item::is_source)
         {
             return vec![working_folder(folder, line)];
         }
         files
             .iter()
-            .filter(|file| is_wrapping(file))
+            .filter(|file| file.may_wrap())
             .flat_map(|file| self.in_item(file, depth))
             .collect()
     }
@@ -176,7 +178,7 @@ impl Search<'_> {
     fn in_single_files(&mut self, name: &str, mut files: Vec<&Upload>) -> Vec<Item> {
         files.retain(|file| file.item.content() == Content::Plain);
         let starts_lab = |file: &&Upload| match self.line {
-            Some(_) => is_source(&file.item),
+            Some(_) => file.item.is_source(),
             None => file.own_name == PROGRAM,
         };
         if !files.iter().any(starts_lab) {
@@ -186,6 +188,10 @@ impl Search<'_> {
         files.sort_by_key(|file| (&file.own_name, Reverse(file.order)));
         files.dedup_by_key(|file| &file.own_name);
         self.used.extend(files.iter().map(|file| file.item.path.clone()));
+        if files.len() > 1 {
+            let together = listed(files.iter().map(|file| &file.item));
+            self.opener.doubt(format!("{together} count together"));
+        }
         let named: Vec<_> = files.iter().map(|file| (&file.item, file.own_name.as_str())).collect();
         match self.opener.gather(name, &named) {
             Ok(lab) => vec![lab],
@@ -196,7 +202,7 @@ impl Search<'_> {
         }
     }
 
-    fn start(&mut self, name: &str, mut labs: Vec<Item>) -> Result<StartCommand, String> {
+    fn without_copies(&mut self, mut labs: Vec<Item>) -> Vec<Item> {
         self.used.extend(labs.iter().map(|lab| lab.path.clone()));
         labs.dedup_by(|later, first| {
             let is_copy = later.is_copy_of(first).unwrap_or(false);
@@ -205,7 +211,11 @@ impl Search<'_> {
             }
             is_copy
         });
-        match (&labs[..], self.line) {
+        labs
+    }
+
+    fn start(&mut self, name: &str, labs: &[Item]) -> Result<StartCommand, String> {
+        match (labs, self.line) {
             ([lab], None) => start_command(&lab.path),
             ([lab], Some(line)) => {
                 Ok(StartCommand { line: line.to_owned(), folder: Some(lab.path.clone()) })
@@ -222,9 +232,8 @@ impl Search<'_> {
             }
             (several, _) => {
                 let own_folder = format!("{name}/");
-                let label = |lab: &Item| {
-                    shown::quoted(lab.label.strip_prefix(&own_folder).unwrap_or(&lab.label))
-                };
+                let label =
+                    |lab: &Item| quoted(lab.label.strip_prefix(&own_folder).unwrap_or(&lab.label));
                 let labels = several.iter().map(label).collect::<Vec<_>>().join(", ");
                 let program =
                     if self.line.is_some() { String::new() } else { format!(" \"{PROGRAM}\"") };
@@ -233,11 +242,35 @@ impl Search<'_> {
         }
     }
 
+    /// Names all that could have been graded in place of the labs. Returns the number of second labs.
+    fn name_rivals(&mut self, labs: &[Item], room: Option<&Room>) -> usize {
+        if labs.is_empty() {
+            return 0;
+        }
+        let mut second = SecondLabs::beside(labs, self.line, &self.used, room);
+        for folder in &self.searched {
+            second.search(folder, 0);
+        }
+        let SecondLabs { found, failures, accounted, .. } = second;
+        self.used.extend(accounted);
+        self.failures.extend(failures);
+        if let [lab] = labs
+            && found.len() + self.failures.len() > 0
+        {
+            self.opener.doubt(format!("graded: {lab}"));
+        }
+        for other in &found {
+            self.opener.doubt(format!("a second lab lies in {other}"));
+        }
+        for failure in &self.failures {
+            self.opener.doubt(format!("not read: {failure}"));
+        }
+        found.len()
+    }
+
     /// Names all that is neither part of a lab nor wraps one.
     fn finish(mut self) -> Notes {
-        for failure in self.failures {
-            self.opener.note(format!("not read: {failure}"));
-        }
+        self.opener.keep_folders();
         let mut open = VecDeque::from(self.seen);
         while let Some(item) = open.pop_front() {
             if item.is_mail_text() || self.used.iter().any(|used| item.path.starts_with(used)) {

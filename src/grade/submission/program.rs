@@ -5,7 +5,7 @@ use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::grade::processes::StartCommand;
 use crate::inbox::Item;
@@ -36,6 +36,13 @@ pub fn nearest_programs(submission: &Item) -> Vec<Item> {
         level = below.filter(is_searched).take(FOLDERS_MAX).collect();
     }
     Vec::new()
+}
+
+/// Returns the words of a teacher's command that may be paths inside a lab.
+pub fn named_paths(line: &OsStr) -> Vec<PathBuf> {
+    let line = line.to_string_lossy();
+    let words = line.split_whitespace().filter(|word| !word.starts_with('/') && *word != ".");
+    words.map(|word| word.trim_start_matches("./").into()).collect()
 }
 
 /// Returns the words that must precede a program which the system would not start by itself.

@@ -1,4 +1,5 @@
 //! Random classes: each student has one row with the mark of the clean form or a reason, and each extra is named.
+//! The CSV file names each file that has made a mark with others, and each second lab.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +10,8 @@ use super::packing::{File, LINK_TO, docx, file, gzip, in_mailbox, mail, pieces, 
 use super::{GRADE, LINK, MARK, TOKEN, check, telling_program};
 use crate::support::processes::program_path;
 
-/// The points of a row, and a part of its reasons.
-type Mark = (u32, String);
+/// The points of a row, and some parts of its reasons.
+type Mark = (u32, Vec<String>);
 
 /// Makes the work of the student with a number.
 type Work = fn(&mut Class, usize) -> (Vec<File>, Mark);
@@ -89,6 +90,32 @@ impl Class {
         row
     }
 
+    /// Puts the work of some students into one folder, at several depths. Returns the name of each one's file.
+    fn nest(&mut self, folder: &str, works: Vec<Vec<File>>) -> Vec<String> {
+        let mut names = Vec::new();
+        for (index, files) in works.into_iter().enumerate() {
+            let (own, content) = match &files[..] {
+                [single] if !single.0.contains('/') && self.random.bool() => single.clone(),
+                _ => self.archive(files),
+            };
+            let below = self.pick(["", "week 1/", "a/b/"]);
+            let name = format!("{folder}/{below}{}", own.replace("work", &format!("n{index}")));
+            self.files.push(file(&name, content));
+            names.push(name);
+        }
+        names
+    }
+
+    /// Adds a second lab below a lab, or an archive of one. Returns the end of its label.
+    fn second_lab(&mut self, files: &mut Vec<File>) -> String {
+        let root = files[0].0.strip_suffix("run").unwrap().to_owned();
+        let second = file("second/run", telling_program("the second lab has started"));
+        let packed = [file("final.zip", zip(std::slice::from_ref(&second))), second];
+        let (name, content) = self.pick(packed);
+        files.push(file(&format!("{root}{}{name}", self.pick(["", "my work/"])), content));
+        "/second\"".to_owned()
+    }
+
     /// Sends each file in a mail of its own.
     fn send(&mut self, number: usize, files: &[File]) -> String {
         let sender = format!("Ann <s{number}@example.org>");
@@ -124,19 +151,38 @@ fn homework(class: &mut Class, _: usize) -> (Vec<File>, Mark) {
     let work =
         class.pick([file("work.txt", &text), file("work", utf_16), file("work.docx", document)]);
     let reason = if wins.is_empty() { "no link or token" } else { "" };
-    (vec![work], (wins.len().try_into().unwrap(), reason.to_owned()))
+    (vec![work], (wins.len().try_into().unwrap(), vec![reason.to_owned()]))
 }
 
 /// Its failure shows whose lab has started, in less time than a test of a replica.
 fn telling_lab(class: &mut Class, number: usize) -> (Vec<File>, Mark) {
     let words = format!("lab {number} has started");
     let path = class.pick(["lab/run", "src/part a/run"]);
-    (vec![file(path, telling_program(&words))], (0, words))
+    (vec![file(path, telling_program(&words))], (0, vec![words]))
 }
 
 fn working_lab(_: &mut Class, _: usize) -> (Vec<File>, Mark) {
     let program = format!("exec {:?} replica --id $1 --config $2", program_path());
-    (vec![file("lab/run", program)], (1, String::new()))
+    (vec![file("lab/run", program)], (1, Vec::new()))
+}
+
+/// Nests two students in the folder `late`, which is one row. Its reasons must name the files of both.
+fn pool(class: &mut Class, command: &str, work: Work) -> Mark {
+    if command == GRADE {
+        let (mut lab, mut mark) = work(class, 10);
+        lab[0].0.insert_str(0, "late/cleo/");
+        class.files.append(&mut lab);
+        let (other, _) = telling_lab(class, 11);
+        mark.1.push("graded: \"late/cleo/".to_owned());
+        let extras = class.extras.len();
+        mark.1.extend(class.nest("late", vec![other]));
+        // An archive that is not graded is named as a whole.
+        class.extras.truncate(extras);
+        return mark;
+    }
+    let wins = class.pick([[LINK, TOKEN], [TOKEN, TOKEN], [LINK, "Sorry"]]);
+    let works = wins.map(|win| vec![file("work.txt", win)]);
+    (1 + u32::from(wins == [LINK, TOKEN]), class.nest("late", works.into()))
 }
 
 fn check_class(seed: u64, command: &str, work: Work) {
@@ -146,13 +192,16 @@ fn check_class(seed: u64, command: &str, work: Work) {
         let (mut files, mut mark) = work(&mut class, number);
         if class.random.u8(..8) == 0 {
             files = vec![file("work.zip", &zip(&files)[..40])];
-            mark = (0, "cannot be unpacked".to_owned());
+            mark = (0, vec!["cannot be unpacked".to_owned()]);
+        } else if command == GRADE && class.random.u8(..3) == 0 {
+            mark.1.extend(["a second lab lies in".to_owned(), class.second_lab(&mut files)]);
         }
         for _ in 0..class.random.u8(u8::from(files[0].0.contains('/'))..3) {
             files = vec![class.archive(files)];
         }
         expected.insert(class.hand_in(number, files.remove(0)), mark);
     }
+    expected.insert("late".to_owned(), pool(&mut class, command, work));
     let hidden = format!(".{}", class.extra("txt"));
     class.files.extend([file(&hidden, TOKEN), file(".DS_Store", "")]);
     class.files.extend((!class.mailbox.is_empty()).then(|| file("Inbox.mbox", &class.mailbox)));
@@ -160,9 +209,10 @@ fn check_class(seed: u64, command: &str, work: Work) {
     let marks = check(command, &class.files);
     let context = format!("seed {seed}:\n{}", marks.table);
     assert!(marks.rows.keys().eq(expected.keys()), "{expected:?}, {context}");
-    for (name, (points, reason)) in expected {
+    for (name, (points, reasons)) in expected {
         let row = &marks.rows[&name];
-        assert!(row.0 == points && row.1.contains(&reason), "{name}: {points} {reason}, {context}");
+        let has_reasons = reasons.iter().all(|reason| row.1.contains(reason));
+        assert!(row.0 == points && has_reasons, "{name}: {points} {reasons:?}, {context}");
     }
     assert!(!marks.table.contains("limit") && !marks.table.contains("damaged"), "{context}");
     for extra in class.extras {
