@@ -65,7 +65,7 @@ fn each_long_test_has_its_prefix() {
     }
 }
 
-/// Files outside `src/files` that open files themselves, with the reason.
+/// Files outside `src/files` and `src/inbox` that open files themselves, with the reason.
 const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/interrupt.rs", "reads the state of the process from /proc"),
     ("cli/replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
@@ -78,7 +78,7 @@ const OPENS_FILES: &[(&str, &str)] = &[
 ];
 
 /// `src/files` applies the same rules to all files that a user names: encoding, size, and no output
-/// over an input.
+/// over an input. `src/inbox` unpacks the work of a class, which no user names file by file.
 #[test]
 fn one_module_opens_files() {
     let calls =
@@ -86,7 +86,7 @@ fn one_module_opens_files() {
     let mut unused: BTreeSet<&str> = OPENS_FILES.iter().map(|(path, _)| *path).collect();
     for (path, text) in ["src", "crates/server/src"].into_iter().flat_map(sources) {
         let name = path.to_string_lossy().split_once("src/").expect("a source").1.to_owned();
-        if name.starts_with("files") {
+        if name.starts_with("files") || name.starts_with("inbox/") {
             continue;
         }
         for (number, line) in
