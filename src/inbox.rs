@@ -19,7 +19,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 pub use crate::inbox::class::is_class;
-pub use crate::inbox::item::{Content, Item, listed};
+pub use crate::inbox::item::{Content, Item, resolved};
 pub use crate::inbox::names::{is_archive_name, is_document_name, printable, quoted};
 pub use crate::inbox::opener::{Notes, Opener};
 pub use crate::inbox::room::Room;

@@ -44,7 +44,7 @@ impl Item {
     /// Returns a file or a folder that the teacher has named, and so may be a link.
     pub fn named(path: &Path) -> Self {
         let label = readable(path.file_name().unwrap_or_default());
-        Self { label, path: path.canonicalize().unwrap_or_else(|_| path.to_owned()) }
+        Self { label, path: resolved(path) }
     }
 
     /// Returns the last part of the label.
@@ -164,6 +164,11 @@ impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&quoted(&self.label))
     }
+}
+
+/// Returns a path without links, or as it is if it leads nowhere.
+pub fn resolved(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
 /// Names items in a sentence: `"a", "b" and "c"`.

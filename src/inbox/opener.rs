@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 use crate::inbox::archive::{self, ArchiveError, Usage};
-use crate::inbox::item::{Content, Item};
+use crate::inbox::item::{Content, Item, listed};
 use crate::inbox::mail::{self, Head, Part};
 use crate::inbox::names::{is_known_extra, is_of_other_machine, printable};
 use crate::inbox::room::{Room, Unpacked};
@@ -61,6 +61,11 @@ impl<'a> Opener<'a> {
 
     pub fn doubt(&mut self, sentence: String) {
         self.notes.doubts.push(sentence);
+    }
+
+    /// Names the files that make one mark. They may be of several students.
+    pub fn count_together<'item>(&mut self, files: impl IntoIterator<Item = &'item Item>) {
+        self.doubt(format!("{} count together", listed(files)));
     }
 
     /// Lets the files that are open last as long as the room.

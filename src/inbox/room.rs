@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 use crate::inbox::archive::{ArchiveError, Usage};
+use crate::inbox::item::resolved;
 
 /// Only the content of an archive tells whose it is. The room keeps that content until its owner opens the archive.
 #[derive(Debug, Default)]
@@ -39,14 +40,10 @@ impl Room {
     }
 
     pub(super) fn keep(&self, file: &Path, unpacked: Unpacked) {
-        self.waiting.borrow_mut().insert(key(file), unpacked);
+        self.waiting.borrow_mut().insert(resolved(file), unpacked);
     }
 
     pub(super) fn take(&self, file: &Path) -> Option<Unpacked> {
-        self.waiting.borrow_mut().remove(&key(file))
+        self.waiting.borrow_mut().remove(&resolved(file))
     }
-}
-
-fn key(file: &Path) -> PathBuf {
-    file.canonicalize().unwrap_or_else(|_| file.to_owned())
 }

@@ -8,7 +8,7 @@ use tempfile::NamedTempFile;
 
 use crate::cli::homework::runs;
 use crate::files::{FileKind, ReadError, read_any_text};
-use crate::inbox::{Content, Item, MAY_BE_CLASS, Notes, Opener, Room, listed, printable};
+use crate::inbox::{Content, Item, MAY_BE_CLASS, Notes, Opener, Room, printable};
 use epaxos_core::timeline::tree::RunTree;
 
 /// A run in a file or in an argument.
@@ -55,7 +55,7 @@ impl<'a> Search<'a> {
                 self.opener.doubt(format!("only {only} counts"));
             }
             [] | [_] => {}
-            several => self.opener.doubt(format!("{} count together", listed(several))),
+            several => self.opener.count_together(several),
         }
         self.opener.finish()
     }

@@ -93,12 +93,16 @@ impl Ledger {
             Some(value) => Operation::Put(key.clone(), value.clone()),
             None => Operation::Delete(key.clone()),
         };
-        self.proposed.get(&write)?.last().copied()
+        self.last_id_with(&write)
     }
 
     /// Returns the last instance in which an operation was proposed.
     pub fn last_with(&self, operation: &Operation) -> Option<&Instance> {
-        self.get(*self.proposed.get(operation)?.last()?)
+        self.get(self.last_id_with(operation)?)
+    }
+
+    fn last_id_with(&self, operation: &Operation) -> Option<InstanceId> {
+        self.proposed.get(operation)?.last().copied()
     }
 
     /// Returns the instances that the decided deps of an instance name.

@@ -11,7 +11,7 @@ use crate::grade::processes::StartCommand;
 use crate::grade::submission::program::{PROGRAM, named_paths, nearest_programs, start_command};
 use crate::grade::submission::second_labs::SecondLabs;
 use crate::inbox::{
-    Content, Item, Notes, Opener, Room, Student, Upload, is_document_name, listed, quoted,
+    Content, Item, Notes, Opener, Room, Student, Upload, is_document_name, quoted, resolved,
 };
 
 /// What the files of a student contain.
@@ -28,7 +28,7 @@ pub fn find(name: &str, student: Student, line: Option<&OsStr>, room: Option<&Ro
     let mut uploads = student.uploads;
     // Only the teacher can put a link into the folder of the class.
     for Upload { item, .. } in &mut uploads {
-        item.path = item.path.canonicalize().unwrap_or_else(|_| item.path.clone());
+        item.path = resolved(&item.path);
     }
     let mut search = Search {
         opener: Opener::new(room, student.notes),
@@ -189,8 +189,7 @@ impl Search<'_> {
         files.dedup_by_key(|file| &file.own_name);
         self.used.extend(files.iter().map(|file| file.item.path.clone()));
         if files.len() > 1 {
-            let together = listed(files.iter().map(|file| &file.item));
-            self.opener.doubt(format!("{together} count together"));
+            self.opener.count_together(files.iter().map(|file| &file.item));
         }
         let named: Vec<_> = files.iter().map(|file| (&file.item, file.own_name.as_str())).collect();
         match self.opener.gather(name, &named) {
