@@ -46,7 +46,7 @@ pub mod simulate;
 mod status;
 mod terminal;
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::process::ExitCode;
 
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
@@ -58,6 +58,7 @@ use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::literal_value::with_literal_value;
 use crate::cli::output::{is_closed_pipe, print};
+use crate::files::streams;
 use crate::grade::supervisor;
 use crate::tools::simulate::SimulationSearch;
 use epaxos_core::observe::former_names::Named;
@@ -96,7 +97,7 @@ pub fn exit_status(result: anyhow::Result<()>) -> u8 {
                 return interrupted.status();
             }
             // If standard error is closed, the exit status still reports the failure.
-            writeln!(io::stderr(), "epaxos-tui: {}", error_message(&error)).ok();
+            writeln!(streams::stderr(), "epaxos-tui: {}", error_message(&error)).ok();
             if error.is::<error::Undecided>()
                 || error.is::<error::ComparisonFailed>()
                 || error.is::<error::Degraded>()

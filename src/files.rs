@@ -14,6 +14,7 @@ mod input;
 mod kind;
 pub(crate) mod large;
 pub mod output;
+pub(crate) mod streams;
 
 pub use crate::files::error::ReadError;
 pub(crate) use crate::files::input::{has_standard_input, open_dialogue, read_any_text};

@@ -18,6 +18,7 @@ use crate::cli::error::UsageError;
 use crate::cli::files::write_error;
 use crate::cli::output::print;
 use crate::files::large::{self, NewFile};
+use crate::files::streams::{self, Blocking};
 use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::net::backup_file::{BackupHeader, BackupItem, BackupReader, BackupWriter};
@@ -45,7 +46,7 @@ pub fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
         let written = write(Target::Stream(&stream));
         let written = written.with_context(|| format!("no whole backup written to {name}"))?;
         drop(progress);
-        write!(io::stderr(), "{}", summary(&name, written)).ok();
+        write!(streams::stderr(), "{}", summary(&name, written)).ok();
         return Ok(());
     }
     let new = NewFile::begin(path).map_err(write_error)?;
@@ -88,7 +89,7 @@ fn from_folder(
     }
     let header = BackupHeader::new(contents.values.len() as u64, contents.writes.len() as u64)?;
     progress.begin("writing".to_owned(), header.items());
-    let mut writer = BackupWriter::begin(BufWriter::new(file), header)?;
+    let mut writer = BackupWriter::begin(BufWriter::new(Blocking(file)), header)?;
     for item in BackupItem::all(contents.values, contents.writes) {
         progress.advance(1)?;
         writer.add(item)?;

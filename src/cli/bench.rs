@@ -1,6 +1,6 @@
 //! `epaxos-tui bench`: measures a cluster under load.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -26,6 +26,7 @@ use crate::cli::output::print;
 use crate::cli::resources::embedded_files;
 use crate::cli::{attach, resources, terminal};
 use crate::files::output::OutputFile;
+use crate::files::streams;
 use crate::tui::headless::HeadlessReport;
 use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
@@ -168,7 +169,7 @@ fn measure(
     let (screen, interrupted) = (drawn.map(screen_summary), interrupt.interrupted());
     let is_interrupted = interrupted.is_some();
     if rounds.is_empty() {
-        writeln!(io::stderr(), "epaxos-tui: interrupted before the first result").ok();
+        writeln!(streams::stderr(), "epaxos-tui: interrupted before the first result").ok();
         return Ok(interrupt.check()?);
     }
     let report =

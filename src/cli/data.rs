@@ -27,6 +27,6 @@ pub fn run(folder: &Path, json: bool) -> anyhow::Result<()> {
             Err(error) => errors.push(error.to_string()),
         }
     }
-    print(&text)?;
-    if errors.is_empty() { Ok(()) } else { Err(anyhow!(errors.join("\n"))) }
+    let printed = print(&text);
+    if errors.is_empty() { Ok(printed?) } else { Err(anyhow!(errors.join("\n"))) }
 }

@@ -1,12 +1,13 @@
 //! A value that looks like an option.
 
 use std::ffi::OsString;
-use std::io::{self, Write};
+use std::io::Write;
 
 use clap::{CommandFactory, Parser};
 
 use crate::cli::arguments::propose::{OperationArguments, ProposeArguments};
 use crate::cli::arguments::{Arguments, CliCommand};
+use crate::files::streams;
 
 /// Keeps the released meaning of `propose put KEY --WORD`: the last word is the value, even if it is
 /// also the name of an option.
@@ -27,8 +28,12 @@ pub fn with_literal_value(mut words: Vec<OsString>) -> Vec<OsString> {
         program.find_subcommand("propose").into_iter().flat_map(clap::Command::get_arguments);
     if lacks_value && options.any(|option| option.get_long() == Some(name)) {
         let advice = "to use it as an option, write it before put";
-        writeln!(io::stderr(), "epaxos-tui: warning: the value is {}; {advice}", last.display())
-            .ok();
+        writeln!(
+            streams::stderr(),
+            "epaxos-tui: warning: the value is {}; {advice}",
+            last.display()
+        )
+        .ok();
         words.insert(words.len() - 1, "--".into());
     }
     words

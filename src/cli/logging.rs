@@ -1,7 +1,6 @@
 //! The log of `epaxos-tui replica`, on standard error.
 
 use std::env;
-use std::io;
 
 use anyhow::Context;
 use tracing_subscriber::layer::SubscriberExt;
@@ -10,6 +9,7 @@ use tracing_subscriber::{EnvFilter, Layer, Registry};
 
 use crate::cli::background_writer::BackgroundWriter;
 use crate::cli::error::UsageError;
+use crate::files::streams;
 
 /// A further receiver of log events.
 pub type LogLayer = Box<dyn Layer<Registry> + Send + Sync>;
@@ -18,7 +18,8 @@ pub type LogLayer = Box<dyn Layer<Registry> + Send + Sync>;
 /// to other replicas, rejected messages and requests, and failures. The variable `RUST_LOG` takes
 /// precedence over `verbose`. The events also go to the `other` layer.
 pub fn start(verbose: u8, other: Option<LogLayer>) -> anyhow::Result<BackgroundWriter> {
-    let writer = BackgroundWriter::start("log", io::stderr()).context("cannot start a thread")?;
+    let writer =
+        BackgroundWriter::start("log", streams::stderr()).context("cannot start a thread")?;
     let filter = match env::var("RUST_LOG") {
         Ok(directives) if !directives.is_empty() => EnvFilter::try_new(&directives)
             .map_err(|error| UsageError(format!("RUST_LOG is not a log filter: {error}")))?,

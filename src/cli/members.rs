@@ -1,6 +1,6 @@
 //! `epaxos-tui members`: lists the members of a running cluster, and changes them.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::Path;
 
 use anyhow::anyhow;
@@ -10,6 +10,7 @@ use crate::cli::arguments::members::{ChangeArguments, MembersArguments};
 use crate::cli::cluster_options::read_config;
 use crate::cli::output::{print, table};
 use crate::cli::resources;
+use crate::files::streams;
 use epaxos_protocol::command::shown;
 use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -34,7 +35,8 @@ pub fn run(arguments: &MembersArguments) -> anyhow::Result<()> {
     };
     let (credentials, limit) = (credentials.as_ref(), ANSWER_TIMEOUT.min(*timeout));
     let runtime = resources::runtime_here(resources::client_files(2 * REPLICAS_MAX))?;
-    let say = |line: &str| drop(writeln!(io::stderr(), "{}", line.replace(shown::is_control, " ")));
+    let say =
+        |line: &str| drop(writeln!(streams::stderr(), "{}", line.replace(shown::is_control, " ")));
     let survey = match goal {
         Some(goal) => runtime.block_on(Change::new(goal, credentials, &say).run(&known, *timeout)),
         None => Ok(runtime.block_on(Survey::take(&[&known], credentials, limit))),

@@ -1,11 +1,12 @@
 //! `epaxos-tui order`: prints the execution order of a committed log.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::Path;
 
 use anyhow::Context;
 
 use crate::cli::output::print;
+use crate::files::streams;
 use crate::files::{FileKind, read_text};
 use crate::tools::order;
 
@@ -14,7 +15,7 @@ pub fn run(file: &Path, json: bool) -> anyhow::Result<()> {
     let text = read_text(file, FileKind::Log)?;
     let log = order::parse(&text).with_context(|| format!("{} is not a log", file.display()))?;
     let order = order::order(&log);
-    write!(io::stderr(), "{}", order::blocked_text(&order)).ok();
+    write!(streams::stderr(), "{}", order::blocked_text(&order)).ok();
     if json {
         print(&format!("{}\n", order::to_json(&order)))?;
     } else {

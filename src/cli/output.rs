@@ -7,6 +7,7 @@ use std::path::Path;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::retry_on_intr;
 
+use crate::files::streams::{self, Blocking};
 use epaxos_protocol::command::shown;
 
 /// A failure to write to standard output.
@@ -22,7 +23,7 @@ pub fn print(text: &str) -> Result<(), OutputError> {
 
 /// Like [`print()`], for any bytes.
 pub fn print_bytes(bytes: &[u8]) -> Result<(), OutputError> {
-    let mut out = io::stdout().lock();
+    let mut out = Blocking(io::stdout().lock());
     out.write_all(bytes).and_then(|()| out.flush()).map_err(OutputError)
 }
 
@@ -57,14 +58,14 @@ pub fn table<const N: usize>(
 
 /// Prints a line about the progress to standard error. It may be lost.
 pub fn notify(line: &str) {
-    writeln!(io::stderr(), "{line}").ok();
+    writeln!(streams::stderr(), "{line}").ok();
 }
 
 /// Writes the warnings about a file to standard error.
 pub fn warn_about(file: &Path, warnings: &[impl Display]) {
     for warning in warnings {
         let line = format!("epaxos-tui: warning: {}: {warning}", file.display());
-        writeln!(io::stderr(), "{}", shown::lines(&line)).ok();
+        writeln!(streams::stderr(), "{}", shown::lines(&line)).ok();
     }
 }
 

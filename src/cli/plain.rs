@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::cli::challenges::rule_off;
-use crate::cli::output::{OutputError, notify, print};
+use crate::cli::output::{OutputError, is_closed_pipe, notify, print};
 use crate::files::open_dialogue;
 use crate::tui::MonitorOptions;
 use crate::tui::clusters::ClusterLink;
@@ -67,8 +67,12 @@ pub(super) async fn show(
         Ok(_) => {}
         Err(error) => notify(&format!("epaxos-tui: warning: {error:#}")),
     }
-    ended.unwrap_or_else(|panic| resume_unwind(panic)).transpose()?;
-    Ok((app, if reader == Reader::Pipe { errors } else { 0 }))
+    let errors = if reader == Reader::Pipe { errors } else { 0 };
+    match ended.unwrap_or_else(|panic| resume_unwind(panic)).transpose() {
+        // A reader that leaves early is no failure, and must not hide the errors before that.
+        Err(error) if errors == 0 || !is_closed_pipe(&error) => Err(error),
+        _ => Ok((app, errors)),
+    }
 }
 
 struct Dialogue {
@@ -127,10 +131,11 @@ impl Dialogue {
             }
         }
         let (said, requests) = self.monitor.take();
-        self.reader.say(said)?;
+        let printed = self.reader.say(said);
         for complaint in self.monitor.take_complaints() {
             notify(&shown::lines(&complaint));
         }
+        printed?;
         for request in requests {
             // If the cluster has ended, so do its reports.
             self.link.requests.send(request).ok();

@@ -17,6 +17,7 @@ use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::error::{UsageError, conflict};
 use crate::cli::output::print;
 use crate::cli::resources;
+use crate::files::streams;
 use epaxos_protocol::command::{
     Key, Listing, Operation, Outcome, PAGE_KEYS_MAX, Transaction, Value,
 };
@@ -150,10 +151,10 @@ fn bytes(word: &OsString) -> Value {
 /// Reads a value from standard input. Stops at the first byte beyond the limit.
 fn read_input() -> anyhow::Result<Value> {
     if io::stdin().is_terminal() {
-        writeln!(io::stderr(), "epaxos-tui: type the value, and end it with Ctrl-D").ok();
+        writeln!(streams::stderr(), "epaxos-tui: type the value, and end it with Ctrl-D").ok();
     }
     let mut value = Vec::new();
-    let mut input = io::stdin().take(VALUE_MAX as u64 + 1);
+    let mut input = streams::stdin().take(VALUE_MAX as u64 + 1);
     input.read_to_end(&mut value).context("cannot read the value from standard input")?;
     anyhow::ensure!(
         value.len() <= VALUE_MAX,

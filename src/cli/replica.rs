@@ -3,7 +3,7 @@
 mod memory;
 mod printer;
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
@@ -21,6 +21,7 @@ use crate::cli::cluster_options::{cluster_options, read_config};
 use crate::cli::error::UsageError;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::{logging, resources};
+use crate::files::streams;
 use crate::tools::metrics;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -59,7 +60,8 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     #[cfg(not(feature = "otlp"))]
     let layer = None;
     let log = logging::start(*verbose, layer)?;
-    let out = BackgroundWriter::start("printer", io::stdout()).context("cannot start a thread")?;
+    let out =
+        BackgroundWriter::start("printer", streams::stdout()).context("cannot start a thread")?;
     let (reports, mut inbox) = mpsc::unbounded_channel();
     let output = log.clone();
     let tell = RejectionReporter::new(move |sentence| output.print(format!("{sentence}\n"), 1));
@@ -113,7 +115,7 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     }
     log.finish();
     // A normal shutdown would wait for threads that are blocked on a reader.
-    io::stderr().flush().ok();
+    streams::stderr().flush().ok();
     runtime.shutdown_background();
     result
 }

@@ -15,6 +15,7 @@ use crate::cli::files::OutputFiles;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{OutputError, warn_about};
 use crate::cli::resources;
+use crate::files::streams;
 use crate::files::{FileKind, read_text};
 use crate::tools::run;
 use crate::tools::run::{RunError, TracePrinter};
@@ -62,7 +63,7 @@ pub fn run(
     cluster.cancel_waits_with(interrupt.token());
     let checker = check.then(|| Arc::new(Mutex::new(RunChecker::new(&cluster.view().config))));
     subscribe(&mut cluster, &mut files, checker.clone());
-    let out = BufWriter::new(io::stdout());
+    let out = BufWriter::new(streams::stdout());
     let printer = Arc::new(Mutex::new(TracePrinter::new(out, json, replicas)));
     let (shown, mut trace) = (printer.clone(), files.tracer());
     cluster.on_lines(move |lines| {
@@ -77,7 +78,11 @@ pub fn run(
     let result = result.map(|session| session.into_unanswered(&mut cluster));
     let result = match result {
         Err(RunError::Output(error)) => Err(RunError::Output(error)),
-        result => end(&printer).map_err(RunError::Output).and(result),
+        // The error of a command matters more than a reader that has left.
+        result => {
+            let ended = end(&printer).map_err(RunError::Output);
+            result.and_then(|open| ended.map(|()| open))
+        }
     };
     let finished = files.finish(cluster.view());
     cluster.shutdown();
@@ -168,7 +173,7 @@ fn report(checker: &mut RunChecker) -> anyhow::Result<()> {
     let (last, result) =
         verdict(complete.steps(), violations.len(), !complete.undecided().is_empty());
     lines.extend(last);
-    writeln!(io::stderr(), "{}", lines.join("\n")).ok();
+    writeln!(streams::stderr(), "{}", lines.join("\n")).ok();
     result
 }
 

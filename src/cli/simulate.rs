@@ -1,6 +1,6 @@
 //! `epaxos-tui sim`: searches random simulated runs for violations.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
@@ -11,6 +11,7 @@ use crate::cli::interrupt::Interrupt;
 use crate::cli::output::print;
 use crate::cli::{resources, terminal};
 use crate::files::output::{Claim, IfExists};
+use crate::files::streams;
 use crate::files::{FileKind, read_text};
 use crate::tools::simulate::merge::{SearchResult, SearchVerdict};
 use crate::tools::simulate::{Failure, SimulationSearch};
@@ -27,7 +28,7 @@ pub fn run(search: &SimulationSearch, json: bool) -> anyhow::Result<()> {
     let search = SimulationSearch { ended: interrupt.token(), ..search.clone() };
     let count = search.seeds.end.saturating_sub(search.seeds.start);
     if let Some(advice) = SLOW_BUILD.filter(|_| count > QUICK_RUNS) {
-        writeln!(io::stderr(), "epaxos-tui: {advice}").ok();
+        writeln!(streams::stderr(), "epaxos-tui: {advice}").ok();
     }
     let bar = ProgressBar::new(count);
     if !terminal::shows_progress() {
@@ -44,7 +45,7 @@ pub fn run(search: &SimulationSearch, json: bool) -> anyhow::Result<()> {
     let printed = if json {
         print(&format!("{}\n", search.to_json(&report)))
     } else if let Some(failure) = &report.failure {
-        write!(io::stderr(), "{summary}").ok();
+        write!(streams::stderr(), "{summary}").ok();
         // The verdict is a comment, so the output is a valid script.
         print(&format!("{}# {verdict}\n", failure.script()))
     } else {
@@ -59,7 +60,7 @@ pub fn run(search: &SimulationSearch, json: bool) -> anyhow::Result<()> {
         (None, Some(failed)) => Err(failed),
         (Some(interrupted), failed) => {
             if let Some(failed) = failed {
-                writeln!(io::stderr(), "epaxos-tui: {failed}").ok();
+                writeln!(streams::stderr(), "epaxos-tui: {failed}").ok();
             }
             Err(interrupted.into())
         }
@@ -82,9 +83,9 @@ pub fn merge(files: &[PathBuf]) -> anyhow::Result<()> {
         }
     }
     let all = all.ok_or_else(|| anyhow!("the files contain no results"))?;
-    print(&format!("{}\n", serde_json::to_string(&all)?))?;
+    let printed = print(&format!("{}\n", serde_json::to_string(&all)?));
     anyhow::ensure!(all.verdict != SearchVerdict::Violation, "a search has found a violation");
-    Ok(())
+    Ok(printed?)
 }
 
 /// Records the run of a seed in a file.

@@ -1,12 +1,15 @@
 //! Reads the files that a user names.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Cursor, Read};
+use std::io::{self, BufRead, BufReader, Cursor, Read, Stdin};
 use std::path::{Path, PathBuf};
+
+use rustix::event::PollFlags;
 
 use crate::files::claims::note_input;
 use crate::files::error::{ReadError, size};
 use crate::files::kind::FileKind;
+use crate::files::streams;
 
 /// The maximum length of a line of a trace, in bytes.
 const TRACE_LINE_MAX: u64 = 16 << 20;
@@ -26,7 +29,7 @@ fn name(path: &Path) -> String {
 fn open(path: &Path, kind: FileKind) -> Result<impl Read + use<>, ReadError> {
     let unreadable = |source| ReadError::unreadable(path, source);
     let mut file: Box<dyn Read> = if path == Path::new("-") {
-        Box::new(io::stdin())
+        Box::new(streams::stdin())
     } else {
         Box::new(File::open(path).map_err(unreadable)?)
     };
@@ -118,7 +121,7 @@ pub fn open_lines(path: &Path, kind: FileKind) -> Result<impl BufRead, ReadError
 pub(crate) fn open_dialogue() -> Result<impl BufRead, ReadError> {
     let path = Path::new("-");
     let kind = FileKind::Script;
-    let from = LineEndings { from: io::stdin(), after_return: false };
+    let from = LineEndings { from: streams::stdin(), after_return: false };
     let mut lines = BufReader::new(Lines {
         from,
         read: 0,
@@ -137,7 +140,8 @@ pub(crate) fn open_dialogue() -> Result<impl BufRead, ReadError> {
 /// Waits until standard input has bytes or ends. Returns whether it has any. No output may replace its file.
 pub(crate) fn has_standard_input() -> bool {
     note_input(Path::new("-"), FileKind::Script);
-    io::stdin().lock().fill_buf().is_ok_and(|start| !start.is_empty())
+    let has_bytes = |input: &mut Stdin| Ok(!input.lock().fill_buf()?.is_empty());
+    streams::stdin().retry(PollFlags::IN, has_bytes).unwrap_or(false)
 }
 
 /// The byte order mark of UTF-8, which some programs on Windows write.

@@ -11,9 +11,10 @@ use tempfile::NamedTempFile;
 use crate::files::claims::{Claim, OutputTarget};
 use crate::files::error::WriteError;
 use crate::files::output::open_descriptor;
+use crate::files::streams::Blocking;
 
 /// Opens a file for reading, or standard input if its name is `-`.
-pub fn open(path: &Path) -> io::Result<BufReader<File>> {
+pub fn open(path: &Path) -> io::Result<BufReader<Blocking<File>>> {
     let file = if path == Path::new("-") {
         io::stdin().as_fd().try_clone_to_owned()?.into()
     } else {
@@ -22,7 +23,7 @@ pub fn open(path: &Path) -> io::Result<BufReader<File>> {
     if file.is_terminal() {
         return Err(io::Error::other("it is the terminal; name a file, or use a pipe"));
     }
-    Ok(BufReader::new(file))
+    Ok(BufReader::new(Blocking(file)))
 }
 
 /// Opens a pipe, a device or a descriptor for writing. Returns `None` if the name is that of anything else.

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
 use crate::files::claims::OutputTarget;
+use crate::files::streams::Blocking;
 
 pub use crate::files::claims::Claim;
 pub use crate::files::error::WriteError;
@@ -89,7 +90,7 @@ impl OutputStream {
 
 impl Write for OutputStream {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.file.write(bytes).map_err(|error| match error.kind() {
+        Blocking(&self.file).write(bytes).map_err(|error| match error.kind() {
             // `write_all` retries after this error.
             io::ErrorKind::Interrupted => error,
             _ => self.with_name(error),
@@ -132,7 +133,7 @@ impl OutputFile {
                 written => written,
             },
             WriteMethod::InPlace(path) => fs::write(path, contents),
-            WriteMethod::Stream(mut file) => file.write_all(contents),
+            WriteMethod::Stream(file) => Blocking(file).write_all(contents),
         };
         written.map_err(|source| claim.failed(source))
     }

@@ -45,6 +45,7 @@ use rustix::io::Errno;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tokio_util::sync::CancellationToken;
 
+use crate::files::streams;
 use crate::tui::asciicast::Asciicast;
 use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
 use crate::tui::demo::SeparateDemo;
@@ -155,8 +156,8 @@ pub(crate) fn show(
     let chosen = Some(monitor.app.context.theme()).filter(|theme| *theme != monitor.first_theme);
     // The terminal may have closed.
     match monitor.visit.end(&mut monitor.app, chosen) {
-        Ok(saved) => saved.and_then(|sentence| writeln!(io::stdout(), "{sentence}").ok()),
-        Err(error) => writeln!(io::stderr(), "epaxos-tui: {error:#}").ok(),
+        Ok(saved) => saved.and_then(|sentence| writeln!(streams::stdout(), "{sentence}").ok()),
+        Err(error) => writeln!(streams::stderr(), "epaxos-tui: {error:#}").ok(),
     };
     ended.unwrap_or_else(|panic| resume_unwind(panic)).map(|()| monitor.app)
 }

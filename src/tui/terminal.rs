@@ -20,6 +20,7 @@ use ratatui::crossterm::terminal::{
 };
 use rustix::termios::{QueueSelector, tcflush};
 
+use crate::files::streams::{self, Blocking};
 use crate::tui::canvas::Canvas;
 use epaxos_screens::app::App;
 use epaxos_screens::render::render;
@@ -27,7 +28,7 @@ use epaxos_screens::render::render;
 /// The terminal under control of the monitor. Dropping it restores the terminal.
 #[derive(Debug)]
 pub struct TerminalScreen {
-    canvas: Canvas<Stdout>,
+    canvas: Canvas<Blocking<Stdout>>,
     size: (u16, u16),
     mouse: bool,
     /// Whether the content of the terminal is unknown, so that the next frame must draw every cell.
@@ -51,7 +52,7 @@ impl TerminalScreen {
         // remove the colours even of a theme that the user chose explicitly.
         force_color_output(true);
         let size = size()?.unwrap_or_else(default_size);
-        let canvas = Canvas::new(io::stdout(), size)?;
+        let canvas = Canvas::new(streams::stdout(), size)?;
         let mut screen = Self { canvas, size, mouse, invalid: true };
         screen.take_over()?;
         Ok(screen)
@@ -60,7 +61,7 @@ impl TerminalScreen {
     fn take_over(&mut self) -> io::Result<()> {
         *OWNER.lock().unwrap_or_else(PoisonError::into_inner) = Some(thread::current().id());
         enable_raw_mode()?;
-        execute!(io::stdout(), EnterAlternateScreen, EnableBracketedPaste, Hide)?;
+        execute!(streams::stdout(), EnterAlternateScreen, EnableBracketedPaste, Hide)?;
         // A terminal that supports kitty's keyboard protocol answers. See `distinguish_keys`.
         self.send("\x1b[?u")?;
         self.capture_mouse(self.mouse)?;
@@ -82,9 +83,9 @@ impl TerminalScreen {
     pub fn capture_mouse(&mut self, capture: bool) -> io::Result<()> {
         self.mouse = capture;
         if capture {
-            execute!(io::stdout(), EnableMouseCapture)
+            execute!(streams::stdout(), EnableMouseCapture)
         } else {
-            execute!(io::stdout(), DisableMouseCapture)
+            execute!(streams::stdout(), DisableMouseCapture)
         }
     }
 
@@ -102,7 +103,7 @@ impl TerminalScreen {
         ) {
             return Ok(());
         }
-        execute!(io::stdout(), PushKeyboardEnhancementFlags(flags))?;
+        execute!(streams::stdout(), PushKeyboardEnhancementFlags(flags))?;
         self.send("\x1b[?u")
     }
 
@@ -115,7 +116,7 @@ impl TerminalScreen {
 
     /// Sends an escape sequence that does not draw.
     pub fn send(&mut self, sequence: &str) -> io::Result<()> {
-        let mut stdout = io::stdout();
+        let mut stdout = streams::stdout();
         stdout.write_all(sequence.as_bytes())?;
         stdout.flush()
     }
@@ -176,7 +177,7 @@ pub fn restore() {
     if owner.is_none() {
         return;
     }
-    let mut stdout = io::stdout();
+    let mut stdout = streams::stdout();
     if std::mem::take(&mut *KEYBOARD_PROTOCOL.lock().unwrap_or_else(PoisonError::into_inner)) {
         let _ignored = execute!(stdout, PopKeyboardEnhancementFlags);
     }

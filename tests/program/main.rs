@@ -31,6 +31,7 @@ mod screens;
 mod security;
 mod sharing;
 mod status;
+mod streams;
 mod terminal;
 mod transactions;
 mod typed;

@@ -12,6 +12,7 @@ use crate::cli::arguments::backup::BackupArguments;
 use crate::cli::backup::progress::Progress;
 use crate::cli::cluster_options::read_config;
 use crate::cli::resources;
+use crate::files::streams::Blocking;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::client::find_members_and_strangers;
 use epaxos_server::net::backup::take_backup;
@@ -133,7 +134,7 @@ impl Download<'_> {
             if header.is_none() {
                 *header = Some(BackupReader::open(&chunk[..])?.header());
             }
-            target.file().write_all(&chunk)?;
+            Blocking(target.file()).write_all(&chunk)?;
             match left.replace(remaining) {
                 None => progress.begin(format!("copying from {id}"), remaining),
                 Some(before) => progress.advance(before.saturating_sub(remaining))?,

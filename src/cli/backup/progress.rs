@@ -1,11 +1,12 @@
 //! The progress bar of a backup or a restore.
 
-use std::io::{self, Write};
+use std::io::Write;
 
 use indicatif::ProgressBar;
 
 use crate::cli::interrupt::{Interrupt, Interrupted};
 use crate::cli::terminal;
+use crate::files::streams;
 
 /// Shows the progress of work that a signal may end. Dropping it removes the bar.
 pub struct Progress {
@@ -32,6 +33,6 @@ impl Progress {
     }
 
     pub fn warn(&self, text: &str) {
-        self.bar.suspend(|| writeln!(io::stderr(), "epaxos-tui: warning: {text}").ok());
+        self.bar.suspend(|| writeln!(streams::stderr(), "epaxos-tui: warning: {text}").ok());
     }
 }

@@ -1,6 +1,6 @@
 //! Grades the submissions of a class, and writes the gradebook.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::channel;
@@ -16,6 +16,7 @@ use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{notify, print, warn_about};
 use crate::cli::resources;
 use crate::files::output::{Claim, IfExists, OutputFile};
+use crate::files::streams;
 use crate::grade::class::Course;
 use crate::grade::gradebook::Gradebook;
 use crate::grade::submission::{Submission, Submissions, distinct};
@@ -81,7 +82,7 @@ fn grade(class: &Arc<Course>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
         sender.send(None).ok();
     });
     if let Err(error) = started.and(signals.map(drop)) {
-        writeln!(io::stderr(), "epaxos-tui: cannot start a thread: {error}").ok();
+        writeln!(streams::stderr(), "epaxos-tui: cannot start a thread: {error}").ok();
         return book;
     }
     while !book.is_complete()
@@ -91,7 +92,8 @@ fn grade(class: &Arc<Course>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
         if book.record_marks(finished) {
             let (name, points) = (&class.submissions[index].name, book.total(index));
             // The table follows later, so the progress may be lost.
-            writeln!(io::stderr(), "{name}: {points} of {}", counted(book.maximum(), "point")).ok();
+            writeln!(streams::stderr(), "{name}: {points} of {}", counted(book.maximum(), "point"))
+                .ok();
         }
     }
     book
@@ -163,7 +165,7 @@ fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Course>
             let name = &submission.name;
             let (before, name) = (shown::quoted(&before), shown::quoted(name));
             writeln!(
-                io::stderr(),
+                streams::stderr(),
                 "epaxos-tui: another submission is called {before}; this one is listed as {name}"
             )
             .ok();

@@ -1,6 +1,6 @@
 //! `propose watch`: prints the keys with a prefix, and then their changes.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::time::Duration;
 
 use anyhow::bail;
@@ -12,6 +12,7 @@ use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::error::conflict;
 use crate::cli::output::{print, reader_has_left};
 use crate::cli::propose::answer::{Form, entry};
+use crate::files::streams;
 use epaxos_protocol::command::{Value, text};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::node::{ResetReason, WatchUpdate};
@@ -82,7 +83,7 @@ async fn follow(
         if arguments.at.is_some() {
             bail!(ended);
         }
-        writeln!(io::stderr(), "epaxos-tui: {ended}; the state follows again").ok();
+        writeln!(streams::stderr(), "epaxos-tui: {ended}; the state follows again").ok();
         first = id.index() + 1;
         sleep(RETRY).await;
     }
