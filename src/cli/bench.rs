@@ -131,7 +131,8 @@ fn measure(
     output: BenchOutput,
 ) -> anyhow::Result<()> {
     let clusters = 1 + u64::from(arguments.compare_transport) + u64::from(arguments.watch);
-    let files = clusters * (embedded_files(options) + 2 * plan.load.clients as u64);
+    let cluster_files = embedded_files(options.replicas, options.data.is_some());
+    let files = clusters * (cluster_files + 2 * plan.load.clients as u64);
     let runtime = resources::runtime(files)?;
     // The monitored cluster runs on separate threads from the clients. For a fair comparison, the
     // other cluster needs separate threads too.

@@ -15,7 +15,7 @@ use crate::cli::arguments::FilmArguments;
 use crate::cli::cluster_options::script_options;
 use crate::cli::files::{OutputFiles, open_output};
 use crate::cli::output::print;
-use crate::cli::resources;
+use crate::cli::resources::{self, ClusterRoom};
 use crate::files::{FileKind, read_text};
 use crate::tui::{TICK, log_pane};
 use epaxos_core::control::cluster::Cluster;
@@ -29,7 +29,7 @@ use epaxos_screens::picture;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
 use epaxos_screens::theme::Theme;
-use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, spawn};
+use epaxos_server::live::cluster::{ClusterHandle, spawn};
 
 /// The monitor of a live cluster, without a terminal.
 struct FilmedMonitor {
@@ -190,10 +190,10 @@ fn animation(frames: &[(Duration, Buffer)], theme: Theme) -> anyhow::Result<Stri
 pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let script = read_text(&arguments.script, FileKind::Script)?;
     let options = script_options(&arguments.cluster)?;
-    resources::require(resources::embedded_files(&options), resources::processors())?;
+    let room = ClusterRoom::require(&options, resources::processors())?;
     let output = open_output("--output", &arguments.output)?;
     let mut files = OutputFiles::create(&arguments.cluster.outputs, options.replicas)?;
-    let mut live = LiveCluster::start(&options, false)?;
+    let mut live = room.start()?;
     live.on_lines(files.tracer());
     files.record(&mut live);
     let theme = if arguments.light { Theme::Light } else { Theme::Dark };

@@ -11,7 +11,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::cli::arguments::Arguments;
 use crate::cli::cluster_options::embedded_options;
 use crate::cli::files::OutputFiles;
-use crate::cli::resources;
+use crate::cli::resources::{self, ClusterRoom};
 use crate::grade::external_cluster::ExternalCluster;
 use crate::tui::clusters::{ClusterHost, ClusterLink};
 use epaxos_core::control::backlog::Backlog;
@@ -131,6 +131,5 @@ fn default_options() -> anyhow::Result<ClusterOptions> {
 }
 
 fn start(options: &ClusterOptions) -> anyhow::Result<LiveCluster> {
-    resources::require(resources::embedded_files(options), resources::processors())?;
-    Ok(LiveCluster::start(options, false)?)
+    Ok(ClusterRoom::require(options, resources::processors())?.start()?)
 }

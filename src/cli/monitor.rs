@@ -22,6 +22,7 @@ use crate::cli::output::{OutputError, print};
 use crate::cli::plain::Reader;
 use crate::cli::preferences::Preferences;
 use crate::cli::rerun::rerun;
+use crate::cli::resources::ClusterRoom;
 use crate::cli::{plain, resources, terminal};
 use crate::files::output::{Claim, IfExists};
 use crate::files::{FileKind, read_text};
@@ -51,13 +52,13 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
     let options = embedded_options(cluster)?;
     let Some(mut monitor) = MonitorSetup::new(screen, is_demo)? else { return Ok(()) };
     monitor.host.files = Some(OutputFiles::create(&cluster.outputs, options.replicas)?);
-    resources::require(resources::embedded_files(&options), MONITOR_THREADS)?;
+    let room = ClusterRoom::require(&options, MONITOR_THREADS)?;
     if is_demo {
         monitor.screen.opening = tui::Opening::Demo;
     }
     monitor.screen.insecure = options.access == AccessPolicy::Everyone;
     monitor.screen.has_data = options.data.is_some();
-    let cluster = LiveCluster::start(&options, false)?;
+    let cluster = room.start()?;
     monitor.host.options = Some(options);
     monitor.show(cluster)
 }

@@ -10,8 +10,8 @@ use epaxos_server::live::cluster::{LiveCluster, Rerun, RerunError};
 pub(super) fn rerun(run_tree: &RunTree) -> Result<String, String> {
     run_tree.check_reproducible()?;
     let expected = run_tree.expected(BranchId::MAIN).map_err(|error| error.to_string())?;
-    let files = resources::cluster_files(run_tree.config().replicas());
-    resources::require(files, resources::processors()).map_err(|error| error.to_string())?;
+    resources::require_growing(run_tree.config().replicas(), false, resources::processors())
+        .map_err(|error| error.to_string())?;
     let Rerun { same, error } = LiveCluster::rerun(run_tree.config(), &expected, |_| ())?;
     let steps = counted(expected.len(), "step");
     let summary = format!("{same} of {steps} had the same result on gRPC");

@@ -11,7 +11,49 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::runtime;
 use tokio::runtime::Runtime;
 
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_protocol::id::REPLICAS_MAX;
+use epaxos_server::live::cluster::LiveCluster;
+use epaxos_server::live::embedded::{ClusterOptions, StartError};
+
+/// A cluster that the limits of the process permit, before its start.
+pub(super) struct ClusterRoom {
+    pub options: ClusterOptions,
+    /// The number of files that were open before the cluster.
+    other_files: u64,
+}
+
+impl ClusterRoom {
+    /// Fails unless the process can run the cluster, and start `threads` more threads.
+    pub fn require(options: &ClusterOptions, threads: usize) -> anyhow::Result<Self> {
+        require_growing(options.replicas, options.data.is_some(), threads)?;
+        Ok(Self { options: options.clone(), other_files: open_files() })
+    }
+
+    /// Starts the cluster. It refuses a `resize` for which the process cannot open enough files.
+    pub fn start(&self) -> Result<LiveCluster, StartError> {
+        let other_files = self.other_files;
+        let has_data = self.options.data.is_some();
+        let check = move |replicas| {
+            allow_files(other_files + embedded_files(replicas, has_data))
+                .map_err(|error| error.to_string())
+        };
+        Ok(LiveCluster::start(&self.options, false)?.with_room_check(check))
+    }
+}
+
+/// Like [`require`], for a cluster in this process. Also allows the files of the largest cluster, as far as
+/// the system does: a data folder or a recording may have more members than it began with.
+pub(super) fn require_growing(
+    replicas: usize,
+    has_data: bool,
+    threads: usize,
+) -> anyhow::Result<()> {
+    require(embedded_files(replicas, has_data), threads)?;
+    let largest = open_files() + embedded_files(REPLICAS_MAX, has_data);
+    let permitted = getrlimit(Resource::Nofile).maximum.unwrap_or(u64::MAX);
+    allow_files(largest.min(permitted)).ok();
+    Ok(())
+}
 
 /// Creates a runtime with one thread per processor, for a command that opens `files` files.
 pub fn runtime(files: u64) -> anyhow::Result<Runtime> {
@@ -39,15 +81,16 @@ pub fn processors() -> usize {
 
 /// Fails unless the process can open `files` more files and start `threads` more threads.
 pub fn require(files: u64, threads: usize) -> anyhow::Result<()> {
-    require_files(files)?;
+    allow_files(files + open_files())?;
     require_threads(threads + OWN_THREADS)
 }
 
 /// Returns the number of files that a cluster in this process opens: per replica, one listener, and
-/// both ends of its links and of a client connection.
-pub fn cluster_files(replicas: usize) -> u64 {
+/// both ends of its links and of a client connection, and the files of its data folder.
+pub(super) fn embedded_files(replicas: usize, has_data: bool) -> u64 {
     let replicas = replicas as u64;
-    OWN_FILES + replicas + 2 * replicas * replicas
+    let stored = if has_data { DATA_FILES * replicas } else { 0 };
+    OWN_FILES + replicas + 2 * replicas * replicas + stored
 }
 
 /// Returns the number of files for replicas in other processes: per link, a listener and two
@@ -55,12 +98,6 @@ pub fn cluster_files(replicas: usize) -> u64 {
 pub(super) fn external_files(replicas: usize) -> u64 {
     let replicas = replicas as u64;
     OWN_FILES + 3 * replicas * replicas.saturating_sub(1) + 6 * replicas
-}
-
-/// Returns the number of files that a cluster with these options opens, with those of its data folder.
-pub(super) fn embedded_files(options: &ClusterOptions) -> u64 {
-    let stored = if options.data.is_some() { DATA_FILES * options.replicas as u64 } else { 0 };
-    cluster_files(options.replicas) + stored
 }
 
 /// Returns the number of files that one replica of a cluster of `replicas` opens.
@@ -73,8 +110,8 @@ pub fn client_files(replicas: usize) -> u64 {
     OWN_FILES + replicas as u64
 }
 
-fn require_files(more: u64) -> anyhow::Result<()> {
-    let needed = more + open_files();
+/// Raises the limit of open files to `needed`, unless it is higher.
+fn allow_files(needed: u64) -> anyhow::Result<()> {
     let limit = getrlimit(Resource::Nofile);
     let Some(current) = limit.current.filter(|current| *current < needed) else { return Ok(()) };
     let raised = Rlimit { current: Some(needed), maximum: limit.maximum };

@@ -14,7 +14,7 @@ use crate::cli::error::{Undecided, UsageError, error_message};
 use crate::cli::files::OutputFiles;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{OutputError, warn_about};
-use crate::cli::resources;
+use crate::cli::resources::{self, ClusterRoom};
 use crate::files::streams;
 use crate::files::{FileKind, read_text};
 use crate::tools::run;
@@ -27,7 +27,6 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::command::Operation;
 use epaxos_screens::prompt_command;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::live::remote::AttachOptions;
 
 /// Runs a script on a new cluster, or on the one whose addresses are in the file `running`. Prints the
@@ -47,15 +46,21 @@ pub fn run(
     let target = match running {
         Some(config) => {
             let config = read_config(config, arguments.replicas)?;
-            ScriptTarget::Running(attach::options(&config, tls, false)?, config.spare)
+            let options = attach::options(&config, tls, false)?;
+            let files = resources::client_files(2 * options.endpoints.len());
+            resources::require(files, resources::processors())?;
+            ScriptTarget::Running(options, config.spare)
         }
         None if tls.ca.is_some() => {
             let message = "--tls-ca works only with --attach; a new cluster uses no TLS";
             return Err(UsageError(message.to_owned()).into());
         }
-        None => ScriptTarget::New(script_options(arguments)?.into()),
+        None => {
+            let room = ClusterRoom::require(&script_options(arguments)?, resources::processors())?;
+            ScriptTarget::New(room.into())
+        }
     };
-    let replicas = target.require_resources()?;
+    let replicas = target.replicas();
     let interrupt = Interrupt::listen()?;
     let mut files = OutputFiles::create(&arguments.outputs, replicas)?;
 
@@ -196,28 +201,22 @@ fn verdict(
 /// The cluster that executes a script.
 enum ScriptTarget {
     /// A new cluster in this process.
-    New(Box<ClusterOptions>),
+    New(Box<ClusterRoom>),
     /// A cluster in other processes, and the spare addresses of its configuration.
     Running(AttachOptions, Vec<String>),
 }
 
 impl ScriptTarget {
-    /// Checks the limits of the process. Returns the number of replicas.
-    fn require_resources(&self) -> anyhow::Result<usize> {
-        let (replicas, files) = match self {
-            Self::New(options) => (options.replicas, resources::embedded_files(options)),
-            Self::Running(options, _) => {
-                let replicas = options.endpoints.len();
-                (replicas, resources::client_files(2 * replicas))
-            }
-        };
-        resources::require(files, resources::processors())?;
-        Ok(replicas)
+    fn replicas(&self) -> usize {
+        match self {
+            Self::New(room) => room.options.replicas,
+            Self::Running(options, _) => options.endpoints.len(),
+        }
     }
 
     fn open(&self) -> anyhow::Result<LiveCluster> {
         Ok(match self {
-            Self::New(options) => LiveCluster::start(options, false)?,
+            Self::New(room) => room.start()?,
             Self::Running(options, spare) => {
                 LiveCluster::attach(options, false)?.with_spare_endpoints(spare)
             }

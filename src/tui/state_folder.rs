@@ -72,11 +72,13 @@ impl StateFolder {
 
     fn read<T: Default + DeserializeOwned>(&self, name: &str) -> anyhow::Result<T> {
         let file = self.path.join(name);
-        let state = match fs::read(&file) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
-            bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
+        let bytes = match fs::read(&file) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(T::default()),
+            // The file may be sound, so this error must not advise to remove it.
+            bytes => bytes.with_context(|| format!("cannot read {}", file.display()))?,
         };
-        state.with_context(|| format!("cannot read {}; remove it to start again", file.display()))
+        serde_json::from_slice(&bytes)
+            .with_context(|| format!("{} is damaged; remove it to start again", file.display()))
     }
 
     /// Saves the run of a monitor, and what the user has changed since `start`. Keeps the changes of

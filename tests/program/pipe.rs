@@ -188,3 +188,53 @@ fn long_resume_opens_a_long_run_at_its_last_step() {
     home.pipe(input, "").success().stdout(contains("Step 24000: "));
     home.pipe("start\ngoto here\nget last\n", "resume").success().stdout(contains("get last = 1"));
 }
+
+impl Home {
+    /// Like [`Self::pipe`], after `ulimit` with these options.
+    fn pipe_with_limit(&self, limit: &str, input: &str, arguments: &str) -> Assert {
+        let line = format!("ulimit {limit}; exec \"$0\" {arguments}");
+        self.command("sh").args(["-c", &line, program_path()]).write_stdin(input).assert()
+    }
+}
+
+#[test]
+fn resize_raises_the_limit_of_open_files() {
+    let home = Home::new();
+    let input = "resize 9\nsettle\nburst 9\nput x 1 @R8\nsettle\n";
+    for arguments in ["", "run - --data data"] {
+        home.pipe_with_limit("-Sn 40", input, arguments)
+            .success()
+            .stdout(contains("put x 1 = ok"))
+            .stderr("");
+    }
+    // The folder has nine members, whatever the option says.
+    home.pipe_with_limit("-Sn 40", "burst 9\nget x @R8\n", "--data data")
+        .success()
+        .stdout(contains("get x = 1"));
+}
+
+#[test]
+fn a_resize_beyond_the_hard_limit_is_refused_and_costs_no_progress() {
+    let home = Home::new();
+    home.pipe("b\nquit\n", "learn 1 --plain").success();
+    let progress = home.state()["lessons"].clone();
+    let ended = home.pipe_with_limit("-n 150", "resize 9\nlogs\nput x 1\n", "");
+    ended
+        .code(1)
+        .stderr(contains("line 1: this process may open 150 files and needs "))
+        .stderr(ends_with("1 error\n").and(contains("state.json").not()))
+        .stdout(contains("\nput x 1 = ok\n").and(contains("R5").not()));
+    assert_eq!(home.state()["lessons"], progress);
+}
+
+#[test]
+fn only_a_damaged_state_gets_the_advice_to_remove_it() {
+    let home = Home::new();
+    let file = home.0.path().join("epaxos-tui/state.json");
+    // Not even root can read a folder as a file.
+    fs::create_dir_all(&file).unwrap();
+    home.pipe("put x 1\n", "").stderr(contains("cannot read").and(contains("remove").not()));
+    fs::remove_dir(&file).unwrap();
+    fs::write(&file, "{\"history\": [").unwrap();
+    home.pipe("put x 1\n", "").stderr(contains("state.json is damaged; remove it to start again"));
+}

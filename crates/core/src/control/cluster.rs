@@ -133,6 +133,11 @@ pub trait Cluster {
         Ok(counted)
     }
 
+    /// Fails, with a sentence for the user, if the host cannot run this many replicas.
+    fn check_room(&self, _replicas: usize) -> Result<(), String> {
+        Ok(())
+    }
+
     /// Replaces a replica, up or down, by an empty one that waits to join. A new ID adds a replica.
     fn wipe(&mut self, _replica: ReplicaId, _incarnation: Incarnation) -> Result<(), ControlError> {
         Err(ControlError::FixedMembers)

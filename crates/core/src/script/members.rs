@@ -110,6 +110,12 @@ fn change(cluster: &mut impl Cluster, at: ReplicaId, change: MemberChange) -> Sc
     let (options, own) = (view.config.options.of_replica(at), &present(cluster, at).0);
     let planned = change.plan(&options, own, fresh(cluster)?, |id| cluster.member_report(id));
     let PlannedChange { wipes, request } = planned.map_err(|refusal| refusal.to_string())?;
+    // A refusal must come before the first new replica starts.
+    if let MemberChange::Resize(size) = change
+        && !wipes.is_empty()
+    {
+        cluster.check_room(size)?;
+    }
     wipes.into_iter().try_for_each(|(id, incarnation)| cluster.wipe(id, incarnation))?;
     cluster.change_members(at, request)?;
     Ok(vec![])

@@ -25,6 +25,7 @@ use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use crate::live::cluster::lockstep::Lockstep;
+use crate::live::cluster::members::RoomCheck;
 use crate::live::cluster::quiescence::Quiescence;
 use crate::live::cluster::replicas::LiveReplicas;
 use crate::live::cluster::subscribers::LiveSubscribers;
@@ -69,6 +70,7 @@ pub struct LiveCluster {
     connections: [Option<Connection>; REPLICAS_MAX],
     /// The highest incarnation that this monitor has given a replica.
     last_wipe: Incarnation,
+    room_check: Option<RoomCheck>,
     inbox: mpsc::UnboundedReceiver<Report>,
     /// Sends the answers to our proposals to the inbox.
     answer_sender: mpsc::UnboundedSender<Report>,
@@ -447,6 +449,10 @@ impl Cluster for LiveCluster {
 
     fn fresh_incarnation(&self, counted: Incarnation) -> Result<Incarnation, String> {
         self.unused_incarnation(counted)
+    }
+
+    fn check_room(&self, replicas: usize) -> Result<(), String> {
+        self.room_check.as_ref().map_or(Ok(()), |RoomCheck(check)| check(replicas))
     }
 
     fn wipe(&mut self, replica: ReplicaId, incarnation: Incarnation) -> Result<(), ControlError> {

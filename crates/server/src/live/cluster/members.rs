@@ -1,5 +1,6 @@
 //! Changes of the members of a live cluster: new replicas in this process, and the way to those in others.
 
+use std::fmt;
 use std::sync::Arc;
 
 use crate::live::cluster::replicas::LiveReplicas;
@@ -16,7 +17,27 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
 
+/// Fails with a sentence unless the process can run this many replicas.
+pub(super) struct RoomCheck(pub Box<dyn Fn(usize) -> Result<(), String> + Send>);
+
+impl fmt::Debug for RoomCheck {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RoomCheck").finish_non_exhaustive()
+    }
+}
+
 impl LiveCluster {
+    /// Sets the check that `resize` makes before it starts replicas. It receives the new cluster size, and its
+    /// error is the refusal.
+    #[must_use]
+    pub fn with_room_check(
+        mut self,
+        check: impl Fn(usize) -> Result<(), String> + Send + 'static,
+    ) -> Self {
+        self.room_check = Some(RoomCheck(Box::new(check)));
+        self
+    }
+
     /// Tells an attached monitor where `resize` finds new replicas. The addresses continue those of its options.
     #[must_use]
     pub fn with_spare_endpoints(mut self, spare: &[String]) -> Self {

@@ -94,6 +94,7 @@ impl LiveCluster {
             name,
             connections: Default::default(),
             last_wipe: Incarnation::FOUNDER,
+            room_check: None,
             inbox,
             answer_sender,
             backlog,
