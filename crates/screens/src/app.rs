@@ -13,6 +13,7 @@ mod links;
 mod side;
 pub(crate) mod stored_wins;
 mod switching;
+mod tips;
 pub(crate) mod typing;
 mod wins;
 
@@ -77,6 +78,12 @@ pub struct App {
     pub(crate) has_pointed: bool,
     /// The commands that the last click stands for, until the next input.
     pub(crate) echoed: Option<String>,
+    /// The advice that follows the last message.
+    pub(crate) tips: Vec<&'static str>,
+    /// Whether the button went down outside the player, so that a drag is meant to select text.
+    pub(crate) is_drag_over_text: bool,
+    /// Whether the monitor has said how to select text.
+    pub(crate) has_explained_selection: bool,
     pub(crate) guard: Guard,
     /// The cluster while the screen shows lessons, and the lessons afterwards.
     pub(crate) hidden: Option<Box<Side>>,
@@ -108,6 +115,9 @@ impl App {
             clicked: None,
             has_pointed: false,
             echoed: None,
+            tips: Vec::new(),
+            is_drag_over_text: false,
+            has_explained_selection: false,
             guard: Guard::default(),
             hidden: None,
             after_reset: Vec::new(),

@@ -177,7 +177,10 @@ impl UiCommand {
 
     /// Whether the command acts on the open window. Any other one closes it.
     pub(crate) fn acts_on_window(self) -> bool {
-        matches!(self, Self::Go(_) | Self::Copy | Self::Back | Self::FollowLink | Self::Save)
+        matches!(
+            self,
+            Self::Go(_) | Self::Copy | Self::Back | Self::FollowLink | Self::Save | Self::Mouse
+        )
     }
 
     /// Whether the command is a control of the player.

@@ -105,6 +105,8 @@ impl App {
             return;
         }
         let has_ended_demo = event.is_input() && self.context.end_demo();
+        // The demo has hidden the tips.
+        let ends_tips = event.is_input() && !has_ended_demo;
         if event.is_input() {
             self.context.feedback.warning = None;
             self.context.answers.begin();
@@ -135,6 +137,9 @@ impl App {
             ScreenEvent::Execute(command) => self.execute(command),
             ScreenEvent::ContinueJob => self.context.continue_job(),
             ScreenEvent::Tick(_) => {}
+        }
+        if ends_tips {
+            self.end_tips();
         }
     }
 

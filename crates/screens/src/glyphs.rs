@@ -39,6 +39,47 @@ pub fn to_ascii(buffer: &mut Buffer) {
     }
 }
 
+/// Returns a line of text in ASCII. Signs get their substitutes. The user's characters become escapes such as
+/// `\u{e9}`, so that different values stay different.
+pub fn line_to_ascii(line: &str) -> String {
+    let mut converted = String::with_capacity(line.len());
+    for (part, is_quoted) in split_at_quotes(line) {
+        for c in part.chars() {
+            match c {
+                _ if c.is_ascii() => converted.push(c),
+                _ if is_quoted || ascii(c) == '?' => converted.extend(c.escape_unicode()),
+                // Unlike a cell, a line has room for these.
+                '→' => converted.push_str("->"),
+                '←' => converted.push_str("<-"),
+                CUT => converted.push_str("..."),
+                _ => converted.push(ascii(c)),
+            }
+        }
+    }
+    converted
+}
+
+/// Replaces the signs of a line that a screen reader would name or skip.
+pub fn line_to_speech(line: &str) -> String {
+    let spoken = |part: &str| {
+        part.replace(" → ", " to ").replace('→', " to ").replace('←', "from").replace(CUT, "...")
+    };
+    split_at_quotes(line)
+        .map(|(part, is_quoted)| if is_quoted { part.to_owned() } else { spoken(part) })
+        .collect()
+}
+
+/// Returns the parts of a line, and whether each stands between double quotes, as a value with signs does.
+fn split_at_quotes(line: &str) -> impl Iterator<Item = (&str, bool)> {
+    let mut is_escaped = false;
+    let is_quote = move |c: char| {
+        let was_escaped = is_escaped;
+        is_escaped = c == '\\' && !was_escaped;
+        c == '"' && !was_escaped
+    };
+    line.split_inclusive(is_quote).zip([false, true].into_iter().cycle())
+}
+
 /// Returns the ASCII substitute for a character of width 1.
 fn ascii(c: char) -> char {
     match c {

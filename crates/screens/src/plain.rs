@@ -35,7 +35,7 @@ pub struct PlainMonitor {
     turn: Turn,
     stage: Stage,
     said: Vec<String>,
-    /// The errors and warnings of a pipe, and the remarks of `hand in`.
+    /// The errors and warnings of a pipe, the tips, and the remarks of `hand in`.
     complaints: Vec<String>,
     errors: usize,
     /// The number of lines so far.
@@ -95,6 +95,7 @@ impl PlainMonitor {
             app,
         };
         monitor.tell_feedback();
+        monitor.complaints.extend(monitor.app.tips.drain(..).map(|tip| format!("Note: {tip}")));
         monitor.said.extend(monitor.course.news(&mut monitor.app));
         monitor
     }
@@ -158,7 +159,7 @@ impl PlainMonitor {
         (mem::take(&mut self.said), mem::take(&mut self.requests))
     }
 
-    /// Returns the new errors and warnings of a pipe, and the remarks of `hand in`.
+    /// Returns the new errors and warnings of a pipe, the tips, and the remarks of `hand in`.
     pub fn take_complaints(&mut self) -> Vec<String> {
         mem::take(&mut self.complaints)
     }

@@ -21,6 +21,8 @@ use crate::command::UiCommand;
 use crate::glyphs;
 use crate::offer::Offer;
 use crate::screens::layout::{Layout, MIN_SIZE};
+use crate::shell::front_end::FrontEnd;
+use epaxos_core::observe::count::counted;
 
 /// Draws the whole screen.
 pub fn render(frame: &mut Frame, app: &App) {
@@ -30,7 +32,7 @@ pub fn render(frame: &mut Frame, app: &App) {
     let layout = app.screens.layout_with_message(area, app.sentence_rows(area), cx);
     cx.offers.take();
     if layout.size == SizeClass::None {
-        too_small(frame, area);
+        too_small(frame, area, cx.front_end());
     } else {
         header::render(frame, layout.header, cx);
         header::render_tabs(frame, layout.tabs, app.screens.shown, cx);
@@ -90,9 +92,21 @@ pub fn hint_at(at: Position, app: &App) -> Option<UiCommand> {
     offer_at(at, app)?.command()
 }
 
-fn too_small(frame: &mut Frame, area: Rect) {
+fn too_small(frame: &mut Frame, area: Rect, front_end: FrontEnd) {
     let (width, height) = MIN_SIZE;
-    let text =
-        format!("{}x{} is too small; the monitor needs {width}x{height}", area.width, area.height);
+    let count = |cells: u16, unit| counted(usize::from(cells), unit);
+    let missing = match (width.saturating_sub(area.width), height.saturating_sub(area.height)) {
+        (0, rows) => format!("only {}", count(rows, "more row")),
+        (columns, 0) => format!("only {}", count(columns, "more column")),
+        (columns, rows) => {
+            format!("{} and {}", count(columns, "more column"), count(rows, "more row"))
+        }
+    };
+    let other_way =
+        if front_end.is_in_browser() { "" } else { ", or press Ctrl-C and start with --plain" };
+    let text = format!(
+        "{}x{} is too small; the monitor needs {width}x{height}, {missing}. Enlarge the window{other_way}.",
+        area.width, area.height
+    );
     frame.render_widget(Paragraph::new(text).wrap(Wrap { trim: true }), area);
 }

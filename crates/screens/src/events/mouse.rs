@@ -21,20 +21,38 @@ pub(super) fn clicked_offer(app: &App, event: &ScreenEvent) -> Option<Offer> {
 }
 
 pub(super) fn on_mouse(app: &mut App, event: MouseEvent, offer: Option<Offer>) {
+    let at = Position::new(event.column, event.row);
+    if event.kind == MouseEventKind::Down(MouseButton::Left) {
+        app.is_drag_over_text = !app.screens.layout(&app.context).timeline.contains(at);
+    }
     if let Some(offer) = offer {
         app.clicked = None;
         return app.accept(&offer);
     }
-    let at = Position::new(event.column, event.row);
     match event.kind {
         MouseEventKind::ScrollUp => scroll(app, at, Movement::Up),
         MouseEventKind::ScrollDown => scroll(app, at, Movement::Down),
         MouseEventKind::Down(MouseButton::Left) => click(app, at),
+        MouseEventKind::Drag(MouseButton::Left) if app.is_drag_over_text => explain_selection(app),
         MouseEventKind::Drag(MouseButton::Left) if app.overlay.is_none() => {
             seek_at(app, at);
         }
         _ => {}
     }
+}
+
+/// Says once how to select text. A terminal cannot do that while the monitor receives the mouse.
+fn explain_selection(app: &mut App) {
+    if app.context.front_end().is_in_browser()
+        || std::mem::replace(&mut app.has_explained_selection, true)
+    {
+        return;
+    }
+    app.add_tip(if app.overlay.is_some() && app.can_execute(UiCommand::Copy) {
+        "to select text, hold Shift or type mouse; copy copies the whole answer"
+    } else {
+        "to select text, hold Shift or type mouse"
+    });
 }
 
 /// Goes to the position of a click on the timeline. Returns whether the click is on it.

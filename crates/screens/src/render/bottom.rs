@@ -58,7 +58,20 @@ impl App {
 }
 
 fn sentence(app: &App, screen: Rect) -> Option<(String, Style)> {
-    message(app).or_else(|| remark(app, screen, app.screens.narration_rows(screen, &app.context)))
+    message_with_tips(app)
+        .or_else(|| remark(app, screen, app.screens.narration_rows(screen, &app.context)))
+}
+
+fn message_with_tips(app: &App) -> Option<(String, Style)> {
+    if app.tips.is_empty() || app.context.is_in_demo() {
+        return message(app);
+    }
+    let tips = app.tips.join("; ");
+    // Below a window, a single row is visible.
+    Some(match message(app).filter(|_| app.overlay.is_none()) {
+        Some((said, style)) => (format!("{said}; {tips}"), style),
+        None => (tips, app.context.theme().text()),
+    })
 }
 
 /// Breaks a sentence into rows.
