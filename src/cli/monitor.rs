@@ -134,7 +134,7 @@ impl MonitorSetup {
         let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
         let Preferences { ascii, theme, mouse, start_in_panes, .. } = preferences;
         let screen = tui::MonitorOptions {
-            ascii,
+            ascii: ascii || tui::environment::needs_ascii(),
             theme,
             mouse,
             opening: if start_in_panes { tui::Opening::Panes } else { tui::Opening::Prompt },

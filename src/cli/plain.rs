@@ -18,6 +18,7 @@ use crate::tui::clusters::ClusterLink;
 use crate::tui::visit::Visit;
 use epaxos_core::control::request::Report;
 use epaxos_protocol::command::shown;
+use epaxos_screens::glyphs::{line_to_ascii, line_to_speech};
 use epaxos_screens::{App, PlainMonitor};
 
 /// Who reads the lines.
@@ -41,17 +42,18 @@ pub(super) async fn show(
     let app = setup(app);
     let is_live = app.context.timeline.is_live();
     let is_recording = !is_live && !app.context.settings.has_lessons;
+    let printer = Printer { reader, ascii: options.ascii };
     if is_live && reader == Reader::Person {
         let replicas = link.config.replicas();
-        reader
+        printer
             .say([format!("{replicas} replicas. Type a command such as put x 1, help or quit.")])?;
     }
-    reader.say(rule_off(&app.context.view.config))?;
+    printer.say(rule_off(&app.context.view.config))?;
     let monitor = match reader {
         Reader::Person => PlainMonitor::new(app),
         Reader::Pipe => PlainMonitor::for_pipe(app),
     };
-    let mut dialogue = Dialogue { reader, monitor, link, visit };
+    let mut dialogue = Dialogue { printer, monitor, link, visit };
     dialogue.flush()?;
     if is_recording && io::stdin().is_terminal() {
         print("Type a command such as back, logs, help or quit.\n")?;
@@ -76,7 +78,7 @@ pub(super) async fn show(
 }
 
 struct Dialogue {
-    reader: Reader,
+    printer: Printer,
     monitor: PlainMonitor,
     link: ClusterLink,
     visit: Visit,
@@ -125,15 +127,15 @@ impl Dialogue {
     fn flush(&mut self) -> Result<(), OutputError> {
         if let Some(Err(error)) = self.monitor.take_new_wins().map(|new| self.visit.save_wins(new))
         {
-            match self.reader {
+            match self.printer.reader {
                 Reader::Person => print(&format!("Error: {error:#}\n"))?,
                 Reader::Pipe => notify(&format!("epaxos-tui: warning: {error:#}")),
             }
         }
         let (said, requests) = self.monitor.take();
-        let printed = self.reader.say(said);
+        let printed = self.printer.say(said);
         for complaint in self.monitor.take_complaints() {
-            notify(&shown::lines(&complaint));
+            notify(&shown::lines(&self.printer.encoded(complaint)));
         }
         printed?;
         for request in requests {
@@ -156,18 +158,24 @@ fn read_lines() -> io::Result<mpsc::Receiver<anyhow::Result<Vec<u8>>>> {
     Ok(lines)
 }
 
-impl Reader {
-    fn say(self, lines: impl IntoIterator<Item = String>) -> Result<(), OutputError> {
-        lines.into_iter().try_for_each(|line| match self {
-            Self::Person => print(&(spoken(&line) + "\n")),
-            Self::Pipe => print(&(line + "\n")),
-        })
-    }
+/// Prints lines in the form that their reader needs.
+#[derive(Clone, Copy)]
+struct Printer {
+    reader: Reader,
+    ascii: bool,
 }
 
-/// Replaces the signs that a screen reader would name or skip.
-fn spoken(line: &str) -> String {
-    line.replace(" → ", " to ").replace('→', " to ").replace('←', "from").replace('…', "...")
+impl Printer {
+    fn say(self, lines: impl IntoIterator<Item = String>) -> Result<(), OutputError> {
+        lines.into_iter().try_for_each(|line| {
+            let line = if self.reader == Reader::Person { line_to_speech(&line) } else { line };
+            print(&(self.encoded(line) + "\n"))
+        })
+    }
+
+    fn encoded(self, line: String) -> String {
+        if self.ascii { line_to_ascii(&line) } else { line }
+    }
 }
 
 /// The weight of the events that may wait for a slow reader.

@@ -19,6 +19,7 @@ use crate::files::streams;
 use crate::files::{FileKind, read_text};
 use crate::tools::run;
 use crate::tools::run::{RunError, TracePrinter};
+use crate::tui::environment::needs_ascii;
 use epaxos_core::check::RunChecker;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
@@ -69,7 +70,8 @@ pub fn run(
     let checker = check.then(|| Arc::new(Mutex::new(RunChecker::new(&cluster.view().config))));
     subscribe(&mut cluster, &mut files, checker.clone());
     let out = BufWriter::new(streams::stdout());
-    let printer = Arc::new(Mutex::new(TracePrinter::new(out, json, replicas)));
+    let printer = TracePrinter::new(out, json, replicas).with_ascii(needs_ascii());
+    let printer = Arc::new(Mutex::new(printer));
     let (shown, mut trace) = (printer.clone(), files.tracer());
     cluster.on_lines(move |lines| {
         if let Ok(mut printer) = shown.lock() {

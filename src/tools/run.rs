@@ -10,12 +10,14 @@ use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_protocol::command::shown;
+use epaxos_screens::glyphs::line_to_ascii;
 
 /// Prints the trace during the run, one event per line, as text or JSON.
 #[derive(Debug)]
 pub struct TracePrinter<W> {
     out: W,
     json: bool,
+    ascii: bool,
     /// The number of replicas, which is the length of dependency vectors.
     replicas: usize,
     /// The number of printed events.
@@ -27,7 +29,12 @@ pub struct TracePrinter<W> {
 impl<W: Write> TracePrinter<W> {
     /// Creates a printer that writes to `out`, as text or as JSON. `replicas` is the size of the cluster.
     pub fn new(out: W, json: bool, replicas: usize) -> Self {
-        Self { out, json, replicas, events: 0, failed: None }
+        Self { out, json, ascii: false, replicas, events: 0, failed: None }
+    }
+
+    /// Sets whether text has only ASCII characters. JSON stays as it is.
+    pub(crate) fn with_ascii(self, ascii: bool) -> Self {
+        Self { ascii: ascii && !self.json, ..self }
     }
 
     /// Prints lines of the trace.
@@ -63,7 +70,9 @@ impl<W: Write> TracePrinter<W> {
 
     fn print(&mut self, text: &str) {
         if self.failed.is_none() {
-            self.failed = writeln!(self.out, "{}", shown::lines(text)).err();
+            let text = shown::lines(text);
+            let text = if self.ascii { line_to_ascii(&text).into() } else { text };
+            self.failed = writeln!(self.out, "{text}").err();
         }
     }
 

@@ -24,6 +24,7 @@ pub mod state_folder;
 pub mod terminal;
 
 pub(crate) mod clusters;
+pub(crate) mod environment;
 pub(crate) mod visit;
 
 mod asciicast;
@@ -121,7 +122,16 @@ pub(crate) fn show(
     }
     // The first step of a lesson plays too.
     app.context.clock = Some(Duration::ZERO);
-    let app = setup(app);
+    let mut app = setup(app);
+    if visit.theme.is_none() {
+        match environment::theme_of_background() {
+            Some(theme) => app.context.settings.theme = theme,
+            None => app.add_tip(THEME_TIP),
+        }
+    }
+    if !options.ascii && environment::is_in_tmux_without_locale() {
+        app.add_tip("if arrows appear as _, start with --ascii");
+    }
     let (signals, mut screen) = {
         let _entered = runtime.enter();
         (Signals::new()?, TerminalScreen::enter(options.mouse)?)
@@ -210,9 +220,9 @@ impl Monitor<'_> {
 
     /// Draws the screen, and processes input and reports, until the user quits.
     async fn event_loop(&mut self) -> io::Result<()> {
-        let (width, height) = self.screen.size();
-        self.app.update(ScreenEvent::Resize(width, height));
         let mut input = Inputs::new()?;
+        // A new window may get its size just after the start, before the input listens for that.
+        self.read_size()?;
         let mut ticks = ticks();
         let mut drawn = None;
         let now = tokio::time::Instant::now;
@@ -389,11 +399,12 @@ impl Monitor<'_> {
             TerminalInput::Event(event) => return Ok(screen_event(event)),
             // If the user has chosen a theme in the meantime, it stays.
             TerminalInput::Background(lightness) => {
-                let cx = &mut self.app.context;
-                if std::mem::take(&mut self.theme_is_guess) && cx.theme() == Theme::default() {
-                    cx.settings.theme = Theme::of_background(lightness);
-                    self.first_theme = cx.settings.theme;
-                    cx.feedback.revision += 1;
+                let settings = &mut self.app.context.settings;
+                if std::mem::take(&mut self.theme_is_guess) && settings.theme == self.first_theme {
+                    settings.theme = Theme::of_background(lightness);
+                    self.first_theme = settings.theme;
+                    self.app.remove_tip(THEME_TIP);
+                    self.app.settle();
                 }
             }
             TerminalInput::Keyboard { distinct_escape: false } => {
@@ -486,6 +497,11 @@ impl Monitor<'_> {
             self.signals.stop().await;
         }
         self.screen.resume()?;
+        self.read_size()
+    }
+
+    /// Adapts the screen and the app to the present size of the terminal.
+    fn read_size(&mut self) -> io::Result<()> {
         let (width, height) = terminal::size()?.unwrap_or(self.screen.size());
         self.screen.resize(width, height);
         self.app.update(ScreenEvent::Resize(width, height));
@@ -518,6 +534,9 @@ fn ticks() -> tokio::time::Interval {
 /// The maximum delay of the first frame while the terminal has not reported its background. A later
 /// report still sets the theme.
 const BACKGROUND_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// The advice while the background of the terminal is unknown.
+const THEME_TIP: &str = "if your background is white, type theme light";
 
 /// The maximum weight of unprocessed reports. It corresponds to some hundred megabytes, or to a
 /// burst of 20,000 commands.

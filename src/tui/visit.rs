@@ -4,8 +4,8 @@ use std::env;
 use std::path::PathBuf;
 
 use crate::files::output::write_numbered;
-use crate::tui::MonitorOptions;
 use crate::tui::state_folder::{StateFolder, UserState};
+use crate::tui::{MonitorOptions, environment};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
 use epaxos_screens::keys::Keyboard;
@@ -26,9 +26,9 @@ impl Visit {
         let folder = options.state.clone();
         // The end reports a file that cannot be read.
         let start = folder.as_ref().and_then(|folder| folder.load().ok()).unwrap_or_default();
-        let theme = options.theme.or_else(theme_of_environment).or(start.theme);
+        let theme = options.theme.or_else(environment::required_theme).or(start.theme);
         let settings = MonitorSettings {
-            keyboard: Keyboard::of_locale(&locale()),
+            keyboard: Keyboard::of_locale(&environment::locale().unwrap_or_default()),
             ascii: options.ascii,
             mouse: options.mouse,
             insecure: options.insecure,
@@ -102,17 +102,6 @@ impl WinStore for WinFiles {
 fn saved_part(app: &App) -> Option<String> {
     let main = app.context.timeline.run_tree.main();
     Some(format!("only for its first {}, because {}", counted(main.len(), "step"), main.ended?))
-}
-
-/// Returns the theme that the environment requires: [`Theme::Mono`] if `NO_COLOR` is set.
-fn theme_of_environment() -> Option<Theme> {
-    std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()).then_some(Theme::Mono)
-}
-
-/// Returns the locale of the user's input. The order of the variables is that of the C library.
-fn locale() -> String {
-    let value = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().find_map(value).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ mod external;
 mod first;
 mod itself;
 mod mouse;
+mod other_machines;
 mod remembered;
 mod stored;
 mod switching;
@@ -35,8 +36,9 @@ impl Terminal {
         shell.arg("-i");
         shell.env("PATH", search_path());
         shell.env("PS1", "ready> ");
-        shell.env("LANG", "C.UTF-8");
-        shell.env_remove("NO_COLOR");
+        for name in ["NO_COLOR", "COLORFGBG", "TMUX"] {
+            shell.env_remove(name);
+        }
         let mut terminal = Self::start(shell, columns, rows);
         terminal.wait_for_shell();
         terminal
@@ -223,14 +225,6 @@ fn long_a_busy_cluster_is_shown() {
     terminal.wait_gone("busy");
     terminal.quit();
     terminal.check_restored();
-}
-
-#[test]
-fn a_too_small_terminal_causes_an_error() {
-    let mut terminal = Terminal::open(50, 12);
-    terminal.keys("epaxos-tui; echo status $?\r");
-    terminal.wait("the terminal has 50x12 cells");
-    terminal.wait("status 1");
 }
 
 #[test]

@@ -39,6 +39,9 @@ impl Terminal {
         let pair = native_pty_system().openpty(size).expect("a terminal");
         let home = TempDir::new().expect("a folder");
         command.env("TERM", "xterm-256color");
+        command.env("LANG", "C.UTF-8");
+        command.env_remove("LC_ALL");
+        command.env_remove("LC_CTYPE");
         command.env("XDG_CONFIG_HOME", home.path());
         command.env("XDG_STATE_HOME", home.path());
         stop_ignoring_sighup();

@@ -146,7 +146,7 @@ fn a_terminal_type_without_cursor_movement_is_rejected() {
         terminal.keys(&format!("clear; TERM={name} epaxos-tui {arguments}; echo status $?\r"));
         terminal.wait("status 2");
         terminal.wait(&format!("TERM={name} is a terminal type without a movable cursor"));
-        terminal.wait("epaxos-tui run");
+        terminal.wait("add --plain");
         let written = terminal.written.lock().expect("no thread panics with the lock");
         assert!(!String::from_utf8_lossy(&written).contains("\x1b[?1049h"));
     }

@@ -14,7 +14,7 @@ impl Terminal {
     }
 
     /// Returns the column and the row of the lowest place with a text, counted from 0.
-    fn place_of(&self, text: &str) -> (usize, usize) {
+    pub(super) fn place_of(&self, text: &str) -> (usize, usize) {
         let place = std::cell::Cell::new(None);
         self.wait_until(text, |screen| {
             let rows = screen.rows(0, screen.size().1.into()).enumerate();
