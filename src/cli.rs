@@ -130,7 +130,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Learn(arguments)) => learn::run(&arguments),
         Some(CliCommand::Grade(arguments)) => grade::run(&arguments),
         Some(CliCommand::Check(arguments)) => check::run(&arguments),
-        Some(CliCommand::Resume(screen)) => replay::resume(&screen),
+        Some(CliCommand::Resume { typed, screen }) => replay::resume(typed, &screen),
         Some(CliCommand::Film(arguments)) => film::run(&arguments),
         Some(CliCommand::InstallAssets { prefix }) => install::run(&prefix),
         Some(CliCommand::Sim(arguments)) => match (&arguments.record, arguments.seed) {

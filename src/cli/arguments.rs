@@ -153,7 +153,13 @@ pub enum CliCommand {
     #[command(after_help = CHECK_EXAMPLES)]
     Check(CheckArguments),
     /// Open the run of the last monitor again, with its branches and bookmarks
-    Resume(ScreenArguments),
+    Resume {
+        /// Skip the runs whose commands came from a pipe or a file
+        #[arg(long)]
+        typed: bool,
+        #[command(flatten)]
+        screen: ScreenArguments,
+    },
     /// Play a script on the monitor, and write the screens as an animated SVG
     #[command(after_help = FILM_EXAMPLES)]
     Film(FilmArguments),

@@ -13,6 +13,7 @@ use crate::cli::{grade, monitor, rerun, terminal};
 use crate::files::{FileKind, read_bytes};
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::saved_failure::SavedFailure;
+use crate::tui::state_folder::RunKind;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
@@ -129,12 +130,19 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
     monitor::look_at(screen, config, |app| app.with_opened_run(&name(file), run))
 }
 
-/// Opens the run that the last monitor has saved.
-pub fn resume(screen: &ScreenArguments) -> anyhow::Result<()> {
+/// Opens the run that the last monitor has saved, or with `only_typed` the last one that a person has typed.
+pub fn resume(only_typed: bool, screen: &ScreenArguments) -> anyhow::Result<()> {
     let runs =
         Preferences::of(screen)?.state_folder().map(|folder| folder.runs()).unwrap_or_default();
-    let file =
+    let last =
         runs.first().context("no run is saved yet; the monitor saves its run when it ends")?;
+    let last_typed = runs.iter().find(|file| RunKind::of(file) == RunKind::Typed);
+    let file = if only_typed {
+        last_typed
+            .context("no typed run is saved; without --typed, resume opens the last piped one")?
+    } else {
+        last
+    };
     let saved = serde_json::from_slice(&read_bytes(file, FileKind::Recording)?);
     let restored = saved.map_err(|error| error.to_string()).and_then(SavedRun::restore);
     let (mut run_tree, bookmarks) =
@@ -143,8 +151,12 @@ pub fn resume(screen: &ScreenArguments) -> anyhow::Result<()> {
     monitor::look_at(screen, run_tree.config().clone(), |app| {
         let mut app = app.with_recording(run_tree);
         app.context.timeline.bookmarks = bookmarks;
-        app.context
-            .notify("this is your last run; a command continues it in a branch", Severity::Plain);
+        let name = if file == last { "last run" } else { "last typed run" };
+        let greeting = format!("this is your {name}; a command continues it in a branch");
+        app.context.notify(greeting, Severity::Plain);
+        if last_typed.is_some_and(|typed| typed != file) {
+            app.add_tip("this run was piped, and epaxos-tui resume --typed opens the last one that you typed");
+        }
         app
     })
 }

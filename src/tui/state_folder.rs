@@ -27,8 +27,31 @@ use epaxos_screens::theme::Theme;
 pub struct StateFolder {
     /// Its path. The first write creates it.
     pub path: PathBuf,
-    /// The number of runs that it keeps.
+    /// The number of typed runs that it keeps. It keeps as many piped ones.
     pub saved_runs: usize,
+}
+
+/// Where the commands of a run came from. A run replaces only runs of its own kind, so that scripts cannot
+/// remove the work of a person.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RunKind {
+    Typed,
+    Piped,
+}
+
+impl RunKind {
+    /// Returns the kind of a saved run.
+    pub fn of(file: &Path) -> Self {
+        let is_piped = file.to_string_lossy().ends_with(Self::Piped.name_ending());
+        if is_piped { Self::Piped } else { Self::Typed }
+    }
+
+    fn name_ending(self) -> &'static str {
+        match self {
+            Self::Typed => ".json",
+            Self::Piped => "-piped.json",
+        }
+    }
 }
 
 /// The content of `state.json`.
@@ -84,8 +107,19 @@ impl StateFolder {
     /// Saves the run of a monitor, and what the user has changed since `start`. Keeps the changes of
     /// other monitors in the meantime, and a file that it cannot read.
     pub fn save(&self, app: &App, start: &UserState, theme: Option<Theme>) -> anyhow::Result<()> {
+        self.save_as(RunKind::Typed, app, start, theme)
+    }
+
+    /// Like [`Self::save`], for a run of any kind.
+    pub(crate) fn save_as(
+        &self,
+        kind: RunKind,
+        app: &App,
+        start: &UserState,
+        theme: Option<Theme>,
+    ) -> anyhow::Result<()> {
         // After a panic the run may be damaged, and the history must not suffer from that.
-        let run = catch_unwind(AssertUnwindSafe(|| self.save_run_of(app)))
+        let run = catch_unwind(AssertUnwindSafe(|| self.save_run_of(app, kind)))
             .unwrap_or_else(|_| Err(anyhow::anyhow!("cannot save the run")));
         let _lock = self.lock();
         let mut state = self.load()?;
@@ -97,20 +131,20 @@ impl StateFolder {
     }
 
     /// Saves the run of a monitor. Returns false if it is not a run to save.
-    pub(crate) fn save_run_of(&self, app: &App) -> anyhow::Result<bool> {
+    pub(crate) fn save_run_of(&self, app: &App, kind: RunKind) -> anyhow::Result<bool> {
         let cx = &app.context;
         if cx.is_run_saved() {
             let run = SavedRun::new(&cx.timeline.run_tree, &cx.timeline.bookmarks);
-            self.save_run(&run.map_err(anyhow::Error::msg).context("cannot save the run")?)?;
+            self.save_run(&run.map_err(anyhow::Error::msg).context("cannot save the run")?, kind)?;
         }
         Ok(cx.is_run_saved())
     }
 
-    fn save_run(&self, run: &SavedRun) -> anyhow::Result<()> {
+    fn save_run(&self, run: &SavedRun, kind: RunKind) -> anyhow::Result<()> {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
-        write(&self.path.join("runs"), &format!("run-{now:020}.json"), run)?;
+        write(&self.path.join("runs"), &format!("run-{now:020}{}", kind.name_ending()), run)?;
         let mut bytes = 0;
-        for (age, file) in self.runs().iter().enumerate() {
+        for (age, file) in self.runs().iter().filter(|file| RunKind::of(file) == kind).enumerate() {
             bytes += fs::metadata(file).map_or(0, |metadata| metadata.len());
             if age >= self.saved_runs || age > 0 && bytes > RUN_BYTES_MAX {
                 // Another monitor may have removed it.
@@ -149,5 +183,5 @@ fn write(folder: &Path, name: &str, value: &impl Serialize) -> anyhow::Result<()
 
 const WINS: &str = "wins.json";
 
-/// The total size from which older runs are removed.
+/// The total size from which older runs of a kind are removed.
 const RUN_BYTES_MAX: u64 = 100_000_000;

@@ -1,10 +1,11 @@
 //! The start and the end of a monitor, with or without a screen: what it recalls, and what it saves.
 
 use std::env;
+use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 use crate::files::output::write_numbered;
-use crate::tui::state_folder::{StateFolder, UserState};
+use crate::tui::state_folder::{RunKind, StateFolder, UserState};
 use crate::tui::{MonitorOptions, environment};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
@@ -16,6 +17,7 @@ pub(crate) struct Visit {
     folder: Option<StateFolder>,
     /// The content of the folder at the start.
     start: UserState,
+    run_kind: RunKind,
     /// The theme that the user has asked for, if any.
     pub theme: Option<Theme>,
 }
@@ -46,7 +48,9 @@ impl Visit {
         // The next win or `hand in` reports a file that cannot be read.
         app.add_wins(store.load().unwrap_or_default());
         app.set_win_store(Box::new(store));
-        (Self { folder, start, theme }, app)
+        // A script may also use `--plain`, so the front end does not tell who gives the commands.
+        let run_kind = if io::stdin().is_terminal() { RunKind::Typed } else { RunKind::Piped };
+        (Self { folder, start, run_kind, theme }, app)
     }
 
     /// Stores new wins, and returns them with those of other monitors.
@@ -59,7 +63,7 @@ impl Visit {
 
     /// Saves a run that a new cluster replaces. Returns what the user must know about it.
     pub fn save_replaced_run(&self, app: &App) -> Option<String> {
-        Some(match (self.folder.as_ref()?.save_run_of(app), saved_part(app)) {
+        Some(match (self.folder.as_ref()?.save_run_of(app, self.run_kind), saved_part(app)) {
             (Ok(false), _) => return None,
             (Ok(true), None) => {
                 "epaxos-tui resume opens the previous run until the next is saved".to_owned()
@@ -73,7 +77,7 @@ impl Visit {
     pub fn end(self, app: &mut App, chosen: Option<Theme>) -> anyhow::Result<Option<String>> {
         app.leave_lessons();
         let Some(folder) = self.folder else { return Ok(None) };
-        folder.save(app, &self.start, chosen)?;
+        folder.save_as(self.run_kind, app, &self.start, chosen)?;
         let part = saved_part(app).map(|part| format!(" {part}")).unwrap_or_default();
         let sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
         Ok(app.context.is_run_saved().then_some(sentence))

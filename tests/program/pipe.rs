@@ -238,3 +238,24 @@ fn only_a_damaged_state_gets_the_advice_to_remove_it() {
     fs::write(&file, "{\"history\": [").unwrap();
     home.pipe("put x 1\n", "").stderr(contains("state.json is damaged; remove it to start again"));
 }
+
+#[test]
+fn ascii_replaces_signs_and_escapes_the_users_text() {
+    let input = "put x 'é\\\"→'\nget x\ncut R0 R1\noverview\nglossary header\nπ\n";
+    for arguments in ["--ascii", "--ascii --plain"] {
+        let ended = Home::new().pipe(input, arguments);
+        let text = printed(&ended);
+        assert!(text.is_ascii() && ended.get_output().stderr.is_ascii(), "{text}");
+        assert!(text.contains(r#"get x = "\u{e9}\\\"\u{2192}""#), "{text}");
+        let arrow = if arguments == "--ascii" { "<-" } else { "from" };
+        assert!(text.contains(&format!("R1 {arrow} R0 PreAccept")), "{text}");
+    }
+}
+
+#[test]
+fn resume_says_if_no_run_was_typed() {
+    let home = Home::new();
+    home.pipe("put x 1\n", "").success();
+    home.pipe("get x\n", "resume").success().stderr("");
+    home.pipe("get x\n", "resume --typed").code(1).stderr(contains("no typed run is saved"));
+}

@@ -177,3 +177,34 @@ fn the_first_drag_says_how_to_select_and_the_advice_works() {
     });
     terminal.wait("A numbered attempt");
 }
+
+#[test]
+fn piped_runs_never_replace_a_typed_one() {
+    let mut terminal = Terminal::with_line(120, 40, "echo 'saved-runs = 2' > c.toml");
+    let program = "epaxos-tui --config-file c.toml --theme dark";
+    terminal.keys(&format!("{program}\r"));
+    terminal.wait("R0>");
+    terminal.write("put mine 1");
+    terminal.keys("bookmark here\rquit\r");
+    terminal.wait_for_shell();
+    terminal.keys(&format!(
+        "for more in '' '' --plain; do echo put piped 1 | {program} $more; done > /dev/null; echo end $?\r"
+    ));
+    terminal.wait("end 0");
+    let runs = std::fs::read_dir(terminal.home.path().join("epaxos-tui/runs")).unwrap();
+    assert_eq!(runs.count(), 3);
+
+    terminal.keys("clear; echo get piped | epaxos-tui resume; echo end $?\r");
+    terminal.wait("get piped = 1");
+    terminal.wait("Note: this run was piped, and epaxos-tui resume --typed opens");
+    terminal.wait("end 0");
+    terminal.keys("epaxos-tui resume --typed --theme dark\r");
+    terminal.wait("this is your last typed run");
+    terminal.keys(":start\rgoto here\rget mine\r");
+    terminal.wait("get mine = 1");
+    terminal.keys("quit\r");
+    terminal.wait_for_shell();
+    terminal.keys("echo put piped 2 | epaxos-tui; epaxos-tui resume --theme dark\r");
+    terminal.wait("this is your last run");
+    terminal.wait("resume --typed");
+}
