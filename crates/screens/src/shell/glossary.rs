@@ -67,10 +67,12 @@ pub fn explain(titles: &[&str]) -> Vec<String> {
 /// the protocol. The error is a sentence for the prompt.
 pub fn find(word: &str) -> Result<Vec<String>, String> {
     let word = word.trim().to_lowercase();
-    let tests: [&dyn Fn(&Term) -> bool; 4] = [
+    let other_number = word.strip_suffix('s').map_or_else(|| format!("{word}s"), str::to_owned);
+    let tests: [&dyn Fn(&Term) -> bool; 5] = [
         &|term| word.is_empty() && term.panes().next().is_none(),
         &|term| term.has_word(&word),
         &|term| term.panes().any(|pane| pane.to_lowercase() == word),
+        &|term| term.has_word(&other_number),
         &|term| term.line().to_lowercase().contains(&word),
     ];
     let found = tests.iter().map(|test| terms().filter(|term| test(term)).collect::<Vec<_>>());
