@@ -206,7 +206,7 @@ def main(released_folder: str, present_folder: str, list_file: str) -> None:
     present = Packages(Path(present_folder))
     if found := breaks(released, present):
         print(*found, sep="\n")
-        sys.exit("these changes break programs of a release; docs/stability.md says how to avoid them")
+        sys.exit("these changes break programs of a release; CONTRIBUTING.md says how to avoid them")
     if found := list_errors(additions(released, present), Path(list_file).read_text(encoding="utf-8-sig")):
         print(*found, sep="\n")
         sys.exit(f"a release promises each public path; make the new ones private, or update {list_file}")

@@ -173,8 +173,7 @@ fn glossary() -> String {
         terms.map(|term| wrapped(&format!("* `{}`: {}", term.term, term.meaning))).collect();
     format!(
         "# Glossary\n\nIn the monitor, `:glossary WORD` explains a word.\n\n## The protocol\n\n{entries}\n\
-         ## The screen\n\n`K` shows the legend of the focused pane: every column, letter and symbol.\n\
-         `glossary header` explains the first rows.\n\
+         ## The screen\n\n`K` explains the signs of the focused pane. \
          [`glossary.txt`](../crates/screens/assets/glossary.txt) has all of them.\n",
     )
 }
@@ -224,6 +223,37 @@ fn the_glossary_has_the_terms_of_the_protocol() {
         documents::write("glossary.md", &glossary());
     }
     assert_eq!(documents::read("glossary.md"), glossary());
+}
+
+/// The page sets a term in italics where it defines it.
+#[test]
+fn the_glossary_finds_each_term_that_the_protocol_defines() {
+    let page = documents::read("protocol.md");
+    let (_, rules) = page.split_once("\n## Model\n").unwrap();
+    let rules = rules.replace("**", "").replace("\\*", "").replace("\n* ", "\n");
+    let terms: Vec<_> = rules.split('*').skip(1).step_by(2).collect();
+    assert!(terms.contains(&"patience") && terms.len() > 30, "{terms:?}");
+    for term in terms {
+        let entries = glossary::find(term).unwrap();
+        let singular = term.trim_end_matches('s');
+        let names_it = |entry: &String| entry.split(": ").next().unwrap().contains(singular);
+        assert!(entries.iter().any(names_it), "{term} is only mentioned in {entries:?}");
+    }
+}
+
+/// Other pages state the present.
+#[test]
+fn only_the_page_on_stability_names_releases() {
+    let stability = documents::read("stability.md");
+    let releases = documents::rows(documents::section(&stability, "## Releases"));
+    assert!(releases.len() >= 7);
+    for path in pages().filter(|it| !it.ends_with("stability.md") && !it.ends_with("CHANGELOG.md"))
+    {
+        let text = fs::read_to_string(&path).unwrap();
+        for release in &releases {
+            assert!(!text.contains(&release[0]), "{} names {}", path.display(), release[0]);
+        }
+    }
 }
 
 /// Lists in the documents must have every entry that the code has.

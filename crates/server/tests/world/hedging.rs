@@ -1,4 +1,6 @@
 //! Clients that also ask the next replica do not keep an overload alive.
+//!
+//! They offer 60 % of the capacity. After a stall of 4 s, the median latency must return to normal.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

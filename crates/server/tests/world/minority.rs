@@ -1,6 +1,10 @@
 //! Whatever slows a minority down delays the majority by only a few seconds.
 //!
 //! Unlike `search`, these runs time each call at the majority while the fault and the load last.
+//!
+//! The minority has slow links in one direction or both, has a slow disk, catches up, or freezes. Clients write,
+//! read, swap, list, watch and hedge at every replica. Each replica of the majority must answer within 5 s, and
+//! never be unready for 10 s. Seven replicas with nearest quorums get 12 s, since a fast quorum may need a straggler.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -1,4 +1,10 @@
 //! A cluster recovers from a backlog by itself, and keeps its goodput under overload.
+//!
+//! Links, network interfaces, distance or disks are limited to 2.5 MB/s, and the load is open-loop.
+//!
+//! * At up to 70 % of the capacity, latency recovers from a pause within twice the backlog's transfer time.
+//! * At twice the capacity, goodput with a 2 s deadline stays above 80 % of it. Without flow control it is zero.
+//! * Traffic to each peer is at most 1.5 times the written bytes.
 
 use std::time::Duration;
 
