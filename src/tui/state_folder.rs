@@ -88,7 +88,7 @@ impl StateFolder {
         let _lock = self.lock();
         let saved = self.wins().and_then(|mut wins| {
             wins.add(new);
-            write(&self.path, WINS, &wins).map(|()| wins)
+            write(&self.path, WINS, &serde_json::to_vec(&wins)?).map(|()| wins)
         });
         saved.context("your win is not stored, so type hand in before you quit")
     }
@@ -127,7 +127,7 @@ impl StateFolder {
         state.history.splice(0..0, app.prompt.history().cloned());
         state.theme = theme.or(state.theme);
         LessonProgress::merge(&mut state.lessons, &start.lessons, &app.context.settings.lessons);
-        write(&self.path, "state.json", &state).and(run).map(drop)
+        write(&self.path, "state.json", &serde_json::to_vec(&state)?).and(run).map(drop)
     }
 
     /// Saves the run of a monitor. Returns false if it is not a run to save.
@@ -142,7 +142,17 @@ impl StateFolder {
 
     fn save_run(&self, run: &SavedRun, kind: RunKind) -> anyhow::Result<()> {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
-        write(&self.path.join("runs"), &format!("run-{now:020}{}", kind.name_ending()), run)?;
+        let folder = self.path.join("runs");
+        let name = |kind: RunKind| format!("run-{now:020}{}", kind.name_ending());
+        let content = serde_json::to_vec(run)?;
+        // A run that the user has resumed and only looked at keeps its file and its kind. A copy would remove
+        // another run, or make a piped run count as typed.
+        if let Some(saved) = self.runs().into_iter().find(|file| has_content(file, &content))
+            && fs::rename(&saved, folder.join(name(RunKind::of(&saved)))).is_ok()
+        {
+            return Ok(());
+        }
+        write(&folder, &name(kind), &content)?;
         let mut bytes = 0;
         for (age, file) in self.runs().iter().filter(|file| RunKind::of(file) == kind).enumerate() {
             bytes += fs::metadata(file).map_or(0, |metadata| metadata.len());
@@ -164,17 +174,22 @@ impl StateFolder {
     }
 }
 
+fn has_content(file: &Path, content: &[u8]) -> bool {
+    // The size rules out nearly all files, which may be large.
+    fs::metadata(file).is_ok_and(|metadata| metadata.len() == content.len() as u64)
+        && fs::read(file).is_ok_and(|bytes| bytes == content)
+}
+
 /// Replaces a file as a whole. The writer in `files` would refuse, because the file is also an input.
-fn write(folder: &Path, name: &str, value: &impl Serialize) -> anyhow::Result<()> {
+fn write(folder: &Path, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
     let written = || {
         fs::create_dir_all(folder)?;
         let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        let bytes = serde_json::to_vec(value)?;
         let limit = FileKind::Recording.limit();
         if bytes.len() as u64 > limit {
             return Err(io::Error::other(format!("{name} would exceed {} MiB", limit >> 20)));
         }
-        file.write_all(&bytes)?;
+        file.write_all(bytes)?;
         file.persist(folder.join(name))?;
         io::Result::Ok(())
     };

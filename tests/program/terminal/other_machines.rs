@@ -208,3 +208,31 @@ fn piped_runs_never_replace_a_typed_one() {
     terminal.wait("this is your last run");
     terminal.wait("resume --typed");
 }
+
+#[test]
+fn a_look_at_a_piped_run_does_not_make_it_a_typed_one() {
+    let mut terminal = Terminal::with_line(120, 40, "epaxos-tui --theme dark");
+    terminal.wait("R0>");
+    terminal.write("put mine 1");
+    terminal.keys("quit\r");
+    terminal.wait_for_shell();
+    terminal.keys(
+        "printf 'put piped 1\\nback\\nput other 1\\nbookmark b\\n' | epaxos-tui; echo end $?\r",
+    );
+    terminal.wait("end 0");
+    for (arguments, greeting, write) in [
+        ("", "resume --typed opens", "put piped 1"),
+        ("", "resume --typed opens", "put piped 1"),
+        ("--typed", "this is your last typed run", "put mine 1"),
+        ("", "this is your last run", "put mine 1"),
+    ] {
+        terminal.keys(&format!("clear; epaxos-tui resume {arguments} --theme dark\r"));
+        terminal.wait(greeting);
+        terminal.wait(write);
+        terminal.keys(":back\rquit\r");
+        terminal.wait("The run is saved");
+        terminal.wait_for_shell();
+    }
+    let runs = std::fs::read_dir(terminal.home.path().join("epaxos-tui/runs")).unwrap();
+    assert_eq!(runs.count(), 2);
+}
