@@ -84,25 +84,8 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     }
     let mut counters = Counters::default();
     let mut printer = MessagePrinter::new(out.clone(), *debug, replicas);
-    let result = runtime.block_on(async {
-        let mut interrupted = std::pin::pin!(async {
-            interrupt.wait().await;
-            replica.leave().await;
-        });
-        let mut rejected = std::pin::pin!(wait_for_rejection(replica.standing()));
-        loop {
-            tokio::select! {
-                biased;
-                () = &mut interrupted => return Ok(()),
-                reason = &mut rejected => return Err(anyhow!("{reason}")),
-                report = inbox.recv() => match report {
-                    Some(report) => record(&report, &mut counters, &mut printer),
-                    // The replica closed the channel without a request to stop.
-                    None => return Err(anyhow!("{id} has failed")),
-                },
-            }
-        }
-    });
+    let on_report = |report: Report| record(&report, &mut counters, &mut printer);
+    let result = runtime.block_on(serve(id, &replica, &interrupt, &mut inbox, on_report));
     runtime.block_on(replica.shutdown());
     #[cfg(feature = "otlp")]
     exporter.iter().for_each(OtlpExporter::shutdown);
@@ -118,6 +101,33 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     streams::stderr().flush().ok();
     runtime.shutdown_background();
     result
+}
+
+/// Passes on the reports of the replica until a signal arrives, its peers reject it, or it fails.
+async fn serve(
+    id: ReplicaId,
+    replica: &Standalone,
+    interrupt: &Interrupt,
+    inbox: &mut mpsc::UnboundedReceiver<Report>,
+    mut on_report: impl FnMut(Report),
+) -> anyhow::Result<()> {
+    let mut interrupted = std::pin::pin!(async {
+        interrupt.wait().await;
+        replica.leave().await;
+    });
+    let mut rejected = std::pin::pin!(wait_for_rejection(replica.standing()));
+    loop {
+        tokio::select! {
+            biased;
+            () = &mut interrupted => return Ok(()),
+            reason = &mut rejected => return Err(anyhow!("{reason}")),
+            report = inbox.recv() => match report {
+                Some(report) => on_report(report),
+                // The replica closed the channel without a request to stop.
+                None => return Err(anyhow!("{id} has failed")),
+            },
+        }
+    }
 }
 
 /// Adds what to do if the replica does not start because its data is damaged.
