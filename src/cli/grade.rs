@@ -43,7 +43,7 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
     let replicas = scenarios.iter().map(Scenario::replicas).max().unwrap_or_default();
     resources::require(resources::external_files(replicas), replicas)?;
     if arguments.watch && !Preferences::of(&arguments.screen)?.plain {
-        terminal::require_screen(Some("--watch"))?;
+        terminal::require_screen(Some(terminal::ScreenOption::AlsoInLines("--watch")))?;
     }
     kill_replicas_on_signal()?;
     let mut failed = 0;

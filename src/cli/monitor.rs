@@ -91,10 +91,11 @@ impl FrontEnd {
         preferences: &Preferences,
         is_demo: bool,
     ) -> anyhow::Result<Self> {
+        use terminal::ScreenOption::OnlyOnScreen;
         let option = match () {
-            () if is_demo => Some("--demo"),
+            () if is_demo => Some(OnlyOnScreen("--demo")),
             () if preferences.plain => return Ok(Self::Lines(Reader::Person)),
-            () if arguments.record_screen.is_some() => Some("--record-screen"),
+            () if arguments.record_screen.is_some() => Some(OnlyOnScreen("--record-screen")),
             () if terminal::has_piped_input() => return Ok(Self::Lines(Reader::Pipe)),
             () => None,
         };

@@ -22,33 +22,45 @@ pub(super) fn has_piped_input() -> bool {
     has_standard_input()
 }
 
-/// Fails if the terminal cannot show the monitor. `option` is one that has no form in lines. A small terminal is
-/// no reason: the monitor waits for a larger one.
-pub(super) fn require_screen(option: Option<&str>) -> Result<(), UsageError> {
-    let example = r"printf 'put x 1\nget x @R3\nmetrics\n' | epaxos-tui --replicas 5";
+/// The option that asks for the monitor, and how it relates to `--plain`.
+#[derive(Clone, Copy)]
+pub(super) enum ScreenOption {
+    /// It also works with `--plain`.
+    AlsoInLines(&'static str),
+    /// It has no form in lines.
+    OnlyOnScreen(&'static str),
+}
+
+/// Fails if the terminal cannot show the monitor. A small terminal is no reason: the monitor waits for a larger one.
+pub(super) fn require_screen(option: Option<ScreenOption>) -> Result<(), UsageError> {
+    use ScreenOption::{AlsoInLines, OnlyOnScreen};
+    if !io::stdin().is_terminal() {
+        let example = r"printf 'put x 1\nget x @R3\nmetrics\n' | epaxos-tui --replicas 5";
+        return Err(UsageError(match option {
+            Some(AlsoInLines(name) | OnlyOnScreen(name)) => {
+                format!("with {name}, the monitor needs a terminal")
+            }
+            None => format!("the monitor needs a terminal, or commands from a pipe:\n  {example}"),
+        }));
+    }
     let plain = match option {
-        Some(option) => format!("use --plain in place of {option} to type commands and read lines"),
-        None => "add --plain to type commands and read lines".to_owned(),
+        Some(OnlyOnScreen(name)) => {
+            format!("use --plain in place of {name} to type commands and read lines")
+        }
+        Some(AlsoInLines(_)) | None => "add --plain to type commands and read lines".to_owned(),
     };
-    let refusal = match (option, without_cursor()) {
-        (Some(option), _) if !io::stdin().is_terminal() => {
-            format!("with {option}, the monitor needs a terminal")
-        }
-        (None, _) if !io::stdin().is_terminal() => {
-            format!("the monitor needs a terminal, or commands from a pipe:\n  {example}")
-        }
-        _ if !io::stdout().is_terminal() => {
-            format!(
-                "the monitor needs a terminal for its screen, but the output is redirected; {plain}"
-            )
-        }
-        (_, Some(name)) => format!(
+    if !io::stdout().is_terminal() {
+        return Err(UsageError(format!(
+            "the monitor needs a terminal for its screen, but the output is redirected; {plain}"
+        )));
+    }
+    if let Some(name) = without_cursor() {
+        return Err(UsageError(format!(
             "TERM={name} is a terminal type without a movable cursor; {plain}, or set TERM to the type \
              of your terminal, such as xterm-256color"
-        ),
-        (_, None) => return Ok(()),
-    };
-    Err(UsageError(refusal))
+        )));
+    }
+    Ok(())
 }
 
 /// Returns whether standard error can show a progress bar.

@@ -77,6 +77,15 @@ fn a_refusal_names_plain_and_that_works() {
     }
 }
 
+/// Unlike the demo, `--watch` has a form in lines.
+#[test]
+fn a_refusal_keeps_an_option_that_works_with_plain() {
+    for (before, after) in [("TERM=dumb", ""), ("", "| cat")] {
+        let line = format!("{before} epaxos-tui grade part-a --start true --watch {after}");
+        Terminal::with_line(200, 12, &line).wait("add --plain to type commands");
+    }
+}
+
 #[test]
 fn colorfgbg_chooses_the_theme_until_the_terminal_reports_its_background() {
     for (colours, colour) in [("15;0", CYAN), ("0;15", TEAL)] {
