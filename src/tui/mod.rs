@@ -123,7 +123,8 @@ pub(crate) fn show(
     // The first step of a lesson plays too.
     app.context.clock = Some(Duration::ZERO);
     let mut app = setup(app);
-    if visit.theme.is_none() {
+    let theme_is_guess = visit.theme.is_none();
+    if theme_is_guess {
         match environment::theme_of_background() {
             Some(theme) => app.context.settings.theme = theme,
             None => app.add_tip(THEME_TIP),
@@ -136,14 +137,13 @@ pub(crate) fn show(
         let _entered = runtime.enter();
         (Signals::new()?, TerminalScreen::enter(options.mouse)?)
     };
-    if visit.theme.is_none() {
+    if theme_is_guess {
         screen.query_background()?;
     }
     let workers = Workers::new();
     link.backlog.set_limit(BACKLOG_MAX);
     let start = Instant::now();
     let MonitorOptions { rerun, ended, .. } = options;
-    let theme_is_guess = visit.theme.is_none();
     let cast = options.screen_recording.map(|file| Asciicast::new(file, screen.size()));
     let mut monitor = Monitor {
         first_theme: app.context.theme(),
