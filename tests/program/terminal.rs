@@ -19,6 +19,20 @@ use portable_pty::CommandBuilder;
 use crate::support::processes::{program_path, search_path};
 use crate::support::terminal::{Terminal, cells};
 
+/// The colour of the keys in the dark theme.
+const CYAN: vt100::Color = vt100::Color::Idx(80);
+
+/// The colour of the keys in the light theme.
+const TEAL: vt100::Color = vt100::Color::Idx(23);
+
+/// Returns the foreground colour of each cell.
+fn text_colours(screen: &vt100::Screen) -> impl Iterator<Item = vt100::Color> {
+    let (rows, columns) = screen.size();
+    let places =
+        (0..rows.get()).flat_map(move |row| (0..columns.get()).map(move |column| (row, column)));
+    places.filter_map(|(row, column)| screen.cell(row, column)).map(vt100::Cell::fgcolor)
+}
+
 /// A terminal with a shell that runs the monitor.
 impl Terminal {
     /// Opens a terminal whose user starts with the keys in the panes.
@@ -61,6 +75,12 @@ impl Terminal {
         ));
         terminal.wait("Overview");
         terminal
+    }
+
+    fn wait_for_colour(&self, colour: vt100::Color) {
+        self.wait_until(&format!("the colour {colour:?}"), |screen| {
+            text_colours(screen).any(|shown| shown == colour)
+        });
     }
 
     /// Types a command at the monitor's prompt.

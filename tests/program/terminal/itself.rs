@@ -4,7 +4,7 @@
 use std::thread;
 use std::time::Duration;
 
-use super::Terminal;
+use super::{CYAN, TEAL, Terminal, text_colours};
 
 /// Messages that terminals send, either as answers or unrequested.
 const REPORTS: [&str; 14] = [
@@ -107,35 +107,24 @@ fn the_theme_follows_a_late_report_of_the_background() {
     let mut terminal = Terminal::open(120, 40);
     terminal.keys("epaxos-tui --replicas 3\r");
     terminal.wait("Overview");
-    let has = |color: u8| {
-        move |screen: &vt100::Screen| {
-            let cells = (0..40).flat_map(|row| (0..120).map(move |column| (row, column)));
-            let mut colors = cells.filter_map(|(row, column)| screen.cell(row, column));
-            colors.any(|cell| cell.fgcolor() == vt100::Color::Idx(color))
-        }
-    };
-    terminal.wait_until("the cyan of the dark theme", has(80));
+    terminal.wait_for_colour(CYAN);
     terminal.keys("\x1b]11;rgb:ffff/ffff/ffff\x07");
-    terminal.wait_until("the teal of the light theme", has(23));
-    terminal.wait_until("no cyan", |screen| !has(80)(screen));
+    terminal.wait_for_colour(TEAL);
+    terminal.wait_until("no cyan", |screen| text_colours(screen).all(|colour| colour != CYAN));
     terminal.quit();
     terminal.check_restored();
 }
 
 #[test]
 fn an_explicit_theme_overrides_no_color() {
-    let colored = |screen: &vt100::Screen| {
-        let cells = (0..40).flat_map(|row| (0..120).map(move |column| (row, column)));
-        let mut colors = cells.filter_map(|(row, column)| screen.cell(row, column));
-        colors.any(|cell| cell.fgcolor() != vt100::Color::Default)
-    };
     for (arguments, expected) in [("", false), ("--theme dark", true), ("--light", true)] {
         let mut terminal = Terminal::open(120, 40);
         terminal.keys(&format!("NO_COLOR=1 epaxos-tui --replicas 3 {arguments}\r"));
         terminal.wait("Overview");
         terminal.wait("The logs are empty");
         let screen = terminal.screen.lock().expect("a screen");
-        assert_eq!(colored(screen.screen()), expected, "with '{arguments}'");
+        let colored = text_colours(screen.screen()).any(|colour| colour != vt100::Color::Default);
+        assert_eq!(colored, expected, "with '{arguments}'");
     }
 }
 

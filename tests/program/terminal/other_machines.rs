@@ -1,14 +1,8 @@
 //! The first minute in terminals that differ from the usual one: in size, type, colours or encoding.
 
-use super::Terminal;
+use super::{CYAN, TEAL, Terminal};
 
 const THEME_TIP: &str = "if your background is white, type theme light";
-
-/// The colour of the keys in the dark theme.
-const CYAN: u8 = 80;
-
-/// The colour of the keys in the light theme.
-const TEAL: u8 = 23;
 
 impl Terminal {
     /// Types a line into the shell of a new user.
@@ -16,14 +10,6 @@ impl Terminal {
         let mut terminal = Self::without_settings(columns, rows);
         terminal.keys(&format!("cd \"$XDG_STATE_HOME\"; clear; {line}\r"));
         terminal
-    }
-
-    fn wait_for_colour(&self, colour: u8) {
-        self.wait_until(&format!("colour {colour}"), |screen| {
-            let mut cells =
-                (0..24).flat_map(|row| (0..80).filter_map(move |x| screen.cell(row, x)));
-            cells.any(|cell| cell.fgcolor() == vt100::Color::Idx(colour))
-        });
     }
 
     /// Proposes a write, and waits for its answer.
