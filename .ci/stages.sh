@@ -6,7 +6,7 @@ python=$target/python
 
 needs() {
     case $1 in
-        test | deployment | hosts) echo build ;;
+        test | released | deployment | hosts) echo build ;;
         external | starters) echo tools build ;;
         page) echo tools build site ;;
         long | instructions) echo optimized ;;
@@ -64,7 +64,6 @@ stage_lint() {
     check_rust
     check_python
     python3 .ci/scripts_test.py
-    python3 .ci/public_api_test.py
     check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/*
 }
 
