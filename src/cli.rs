@@ -26,7 +26,6 @@ mod host;
 mod install;
 mod interrupt;
 mod learn;
-mod literal_value;
 mod logging;
 mod members;
 mod monitor;
@@ -49,42 +48,30 @@ mod terminal;
 use std::io::Write;
 use std::process::ExitCode;
 
-use clap::{Arg, Command, CommandFactory, FromArgMatches};
+use clap::{CommandFactory, FromArgMatches};
 
 use crate::cli::arguments::{Arguments, CliCommand, SimArguments};
 use crate::cli::audiences::with_audiences;
 use crate::cli::cluster_options::{cluster_size, read_topology};
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
-use crate::cli::literal_value::with_literal_value;
 use crate::cli::output::{is_closed_pipe, print};
 use crate::files::streams;
 use crate::grade::supervisor;
 use crate::tools::simulate::SimulationSearch;
-use epaxos_core::observe::former_names::Named;
 use epaxos_core::sim::plan::DiskModel;
 use epaxos_protocol::rules::Rules;
 
 /// Runs the program with the arguments of the process, and returns its exit status.
 pub fn main() -> ExitCode {
     epaxos_server::version::set(env!("PROGRAM_VERSION"));
-    let words = with_literal_value(std::env::args_os().collect());
-    let command = || with_audiences(with_former_flags(Arguments::command()));
+    let words: Vec<_> = std::env::args_os().collect();
+    let command = || with_audiences(Arguments::command());
     let matches = command().try_get_matches_from(&words);
     let matches =
         matches.unwrap_or_else(|error| asked_help::checked(error, &command(), &words).exit());
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ExitCode::from(exit_status(dispatch(arguments)))
-}
-
-/// Adds the former names of options as hidden aliases.
-fn with_former_flags(command: Command) -> Command {
-    let with_aliases = |option: Arg| {
-        let own = Named::Flag.renamed().filter(|(_, present)| option.get_long() == Some(present));
-        let former: Vec<_> = own.map(|(former, _)| former).collect();
-        option.aliases(former)
-    };
-    command.mut_args(with_aliases).mut_subcommands(with_former_flags)
 }
 
 /// Reports the error of a command, if any, and returns the exit status of the program.

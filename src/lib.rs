@@ -34,13 +34,29 @@ pub mod tools;
 pub mod tui;
 
 mod inbox;
-mod retired;
 
-#[doc(hidden)]
-pub use self::retired::{net, node};
-#[doc(hidden)]
-pub use epaxos_core::{
-    check, control, epaxos, explain, export, kv, lesson, observe, script, sim, timeline,
-};
-#[doc(hidden)]
-pub use epaxos_server::{security, storage};
+/// What a test from `export rust` imports to read a cluster.
+pub mod control {
+    /// The interface of any cluster.
+    pub mod cluster {
+        pub use epaxos_core::control::cluster::Cluster;
+    }
+}
+
+/// What a test from `export rust` imports to replay its recording.
+pub mod timeline {
+    /// The state at the end of a run, as lines.
+    pub mod branch_format {
+        pub use epaxos_core::timeline::branch_format::known;
+    }
+
+    /// Reads a recording.
+    pub mod reader {
+        pub use epaxos_core::timeline::reader::Recorded;
+    }
+
+    /// The branches of a run.
+    pub mod tree {
+        pub use epaxos_core::timeline::tree::BranchId;
+    }
+}

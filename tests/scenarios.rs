@@ -12,8 +12,8 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::live::remote::AttachOptions;
 use epaxos_server::net::members::{ANSWER_TIMEOUT, describe};
 

@@ -22,14 +22,8 @@ const SITE_BARS: [SiteBar; 4] = [
 const MEASURED: RGBColor = RGBColor(0, 114, 178);
 const LABELS: (&str, u32) = ("sans-serif", 16);
 
-/// Draws the commit latencies of each site as a group of bars.
-#[deprecated(note = "the command `bench` writes this plot")]
-pub fn sites(report: &WideAreaReport) -> Result<String> {
-    sites_under(report, &format!("{}% conflicts", report.conflict))
-}
-
-/// Like [`sites`], with this description of the conflicts in the title.
-pub(crate) fn sites_under(report: &WideAreaReport, conflicts: &str) -> Result<String> {
+/// Draws the commit latencies of each site as a group of bars. The title describes the `conflicts`.
+pub(crate) fn sites(report: &WideAreaReport, conflicts: &str) -> Result<String> {
     let name = if report.topology.contains('=') { "custom topology" } else { &report.topology };
     picture(&format!("Commit latency: {name}, {conflicts}"), |area| {
         let heights = |bar: &SiteBar| report.sites.iter().filter_map(bar.2);

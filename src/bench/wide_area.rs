@@ -14,8 +14,8 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::time::Time;
-use epaxos_server::live::embedded::{ClusterOptions, StartError};
 use epaxos_server::replica::stats::{PathLatencies, ReplicaStats};
+use epaxos_server::{ClusterOptions, StartError};
 
 /// The results of all sites. The names of the fields are those of the JSON output.
 #[derive(Clone, Debug, Serialize)]

@@ -29,7 +29,8 @@ use crate::files::output::OutputFile;
 use crate::files::streams;
 use crate::tui::headless::HeadlessReport;
 use epaxos_protocol::replica::HOLD_AFTER;
-use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
+use epaxos_server::ClusterOptions;
+use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::net::limits::VALUE_MAX;
 use epaxos_server::replica::stats::ReplicaStats;
 
@@ -105,7 +106,7 @@ impl BenchOutput {
         if differs {
             conflicts.push_str(" (published: with --single-acceptor)");
         }
-        self.write(&table, &json, || plot::sites_under(&report, &conflicts))
+        self.write(&table, &json, || plot::sites(&report, &conflicts))
     }
 
     fn write(

@@ -15,7 +15,7 @@ use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
 use epaxos_core::export::history;
 use epaxos_protocol::command::{Operation, Outcome, Value};
-use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::ids::Screen;
 
 /// Checks a file, and prints the result. Fails if the file shows a violation, or if that stays
 /// undecided.
@@ -67,7 +67,7 @@ fn report(file: &Path, initial: Option<&Value>) -> anyhow::Result<(CheckReport, 
             return anyhow::Ok((check::check(whole)?, ""));
         }
         let history = jepsen::read_from(&std::io::read_to_string(whole)?, initial);
-        let report = CheckReport::of_history_from(history.map_err(anyhow::Error::msg)?, initial);
+        let report = CheckReport::of_history(history.map_err(anyhow::Error::msg)?, initial);
         let may_lack_initial = initial.is_none() && begins_with_a_value(&report);
         let hint = "; if the registers do not begin empty, add --initial VALUE";
         Ok((report, if may_lack_initial { hint } else { "" }))

@@ -15,7 +15,7 @@ use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::thresholds::Thresholds;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 use epaxos_server::security::credentials::AccessPolicy;
 
 /// Reads a configuration file named on the command line. `replicas` is the option `--replicas`.

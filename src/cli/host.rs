@@ -18,8 +18,8 @@ use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
-use epaxos_server::live::embedded::ClusterOptions;
 
 /// The owner of the live cluster.
 #[derive(Default)]

@@ -30,12 +30,12 @@ pub fn start(verbose: u8, other: Option<LogLayer>) -> anyhow::Result<BackgroundW
     Ok(writer)
 }
 
-/// Returns the log filter for a verbosity.
+/// Returns the log filter for a verbosity. The target `epaxos` covers all packages of this program.
 fn level(verbose: u8) -> &'static str {
     match verbose {
-        0 => "warn,epaxos_tui::net=info,epaxos_tui::node::transfer_log=info",
-        1 => "warn,epaxos_tui=debug",
-        2 => "info,epaxos_tui=trace",
+        0 => "warn,epaxos_server::net=info,epaxos_server::replica::transfer_log=info",
+        1 => "warn,epaxos=debug",
+        2 => "info,epaxos=trace",
         _ => "trace",
     }
 }

@@ -12,8 +12,8 @@ use crate::cli::resources;
 use crate::tui::headless::{self, HeadlessReport};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
-use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::live::remote::AttachOptions;
 
 /// A cluster with the threads of the monitor.

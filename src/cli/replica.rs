@@ -29,7 +29,6 @@ use epaxos_core::observe::counters::Counters;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_server::admission::{MembershipStatus, RejectionReporter};
-use epaxos_server::live::embedded::{ClusterOptions, StartError};
 use epaxos_server::net::listen::wait_for_name;
 use epaxos_server::replica::event_throttle::Subscriber;
 #[cfg(feature = "otlp")]
@@ -38,6 +37,7 @@ use epaxos_server::replica::standalone::{Standalone, endpoints_in_place_of};
 use epaxos_server::security::credentials::AccessPolicy;
 use epaxos_server::storage::error::StorageCause;
 use epaxos_server::storage::replica_storage::replica_folder;
+use epaxos_server::{ClusterOptions, StartError};
 
 /// Runs one replica until a signal ends the process, then prints the counters. Output errors
 /// neither stop the replica nor delay its end.

@@ -13,7 +13,7 @@ use tokio::runtime::Runtime;
 
 use epaxos_protocol::id::REPLICAS_MAX;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::{ClusterOptions, StartError};
+use epaxos_server::{ClusterOptions, StartError};
 
 /// A cluster that the limits of the process permit, before its start.
 pub(super) struct ClusterRoom {

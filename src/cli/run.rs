@@ -26,7 +26,7 @@ use epaxos_core::observe::count::counted;
 use epaxos_core::script::file::{Script, ScriptError};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::command::Operation;
-use epaxos_screens::prompt_command;
+use epaxos_screens::Row;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::remote::AttachOptions;
 
@@ -120,9 +120,7 @@ fn parse(text: &str) -> Result<Script, ScriptError> {
             "metrics" | "counters" => "use --metrics FILE, or ",
             "logs" | "graph" => "use status and order, or ",
             "trace" => "run prints the trace anyway; remove the line, or ",
-            _ if prompt_command::names().contains(&word)
-                && ScriptCommand::explain(word).is_none() =>
-            {
+            _ if Row::all().any(|row| row.name() == word && !row.is_script()) => {
                 error.reason = format!("{}; only the monitor has {word}", error.reason);
                 return error;
             }

@@ -18,16 +18,6 @@ use epaxos_core::lesson::{Lesson, LessonStep};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::session::Session;
 
-/// Runs a cluster through a scenario, and checks its expectations.
-pub fn grade(scenario: &Lesson, cluster: &mut ExternalCluster) -> GradeReport {
-    play(scenario, &OutsideView::of(scenario), cluster, false).report
-}
-
-/// Like [`grade`], but ends after the first step that fails. The cluster stays in that state.
-pub fn grade_to_first_failure(scenario: &Lesson, cluster: &mut ExternalCluster) -> GradeReport {
-    play(scenario, &OutsideView::of(scenario), cluster, true).report
-}
-
 /// Starts replicas, runs them through a lesson, and saves a failure.
 pub(super) fn run(
     lesson: &Lesson,

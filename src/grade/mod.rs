@@ -36,7 +36,6 @@ pub mod submission;
 pub(crate) mod suites;
 pub mod supervisor;
 
-pub use crate::grade::lesson::{grade, grade_to_first_failure};
 pub use crate::grade::processes::{StartCommand, kill_all};
 pub use crate::grade::report::{ExpectationVerdict, GradeReport, JudgedExpectation};
 pub(crate) use crate::grade::setup::Setup;

@@ -59,13 +59,6 @@ impl GradeReport {
         self.counts().1 == 0 && self.violations.is_empty() && self.stopped.is_none()
     }
 
-    /// Returns why the replicas failed the scenario, in one line: the first expectation that did not
-    /// hold, the error that stopped the scenario, and the first violation.
-    #[deprecated(note = "read the fields of the report")]
-    pub fn reason(&self) -> Option<String> {
-        self.reason_by("line")
-    }
-
     /// Like [`reason`](Self::reason), with another word for the number of an expectation.
     pub(super) fn reason_by(&self, unit: &str) -> Option<String> {
         let not_held = self.judged.iter().find_map(|judged| match &judged.verdict {

@@ -6,8 +6,6 @@ mod second_labs;
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
-use std::io;
-use std::path::Path;
 
 pub use crate::grade::submission::program::PROGRAM;
 pub(crate) use crate::grade::submission::program::start_command;
@@ -24,15 +22,6 @@ pub struct Submission {
     pub start: Result<StartCommand, String>,
 }
 
-/// Returns the submissions in a folder, by name: one for each folder in it, except hidden ones. An
-/// archive without such a folder is a submission that cannot start. `line` starts a replica in the folder
-/// of a submission. Without it, the program [`PROGRAM`] in or below that folder does.
-#[deprecated(note = "the command `grade` reads a class")]
-pub fn submissions_in(folder: &Path, line: Option<&OsStr>) -> io::Result<Vec<Submission>> {
-    let found = Submissions::of(Inbox::read(folder, &[], None)?, line, None);
-    Ok(found.rows.into_iter().map(|(submission, _)| submission).collect())
-}
-
 /// The labs of a class.
 pub(crate) struct Submissions {
     pub rows: Vec<(Submission, Notes)>,
@@ -43,7 +32,8 @@ pub(crate) struct Submissions {
 }
 
 impl Submissions {
-    /// Finds the lab of each student, and unpacks it into `room`. `line` is that of [`submissions_in`].
+    /// Finds the lab of each student, and unpacks it into `room`. `line` starts a replica in the folder
+    /// of a lab. Without it, the program [`PROGRAM`] in or below that folder does.
     pub fn of(inbox: Inbox, line: Option<&OsStr>, room: Option<&Room>) -> Self {
         let Inbox { students, mut unread, lacks_students } = inbox;
         let is_alone = students.len() == 1;

@@ -116,14 +116,8 @@ const CHECKED_AT_END: [Property; 3] =
     [Property::Convergence, Property::Progress, Property::Linearizability];
 
 impl CheckReport {
-    /// Checks a history of clients for linearizability.
-    #[deprecated(note = "use `CheckReport::of_history_from`")]
-    pub fn of_history(history: ClientHistory) -> Self {
-        Self::of_history_from(history, None)
-    }
-
     /// Checks a history of clients in which every key has the value `initial` at first.
-    pub fn of_history_from(history: ClientHistory, initial: Option<&command::Value>) -> Self {
+    pub fn of_history(history: ClientHistory, initial: Option<&command::Value>) -> Self {
         let (verdicts, property) = (history.verdicts_from(initial), Property::Linearizability);
         let with = |wanted| verdicts.iter().filter(move |it| it.verdict == wanted);
         let violations =

@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use epaxos_core::observe::counters::Counters;
-use epaxos_core::observe::former_names::Named;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
@@ -26,24 +25,14 @@ pub fn to_json(view: &View) -> Value {
                 ReplyOn::Commit => "commit",
             },
         },
-        "total": with_former_names(view.total().to_json()),
+        "total": view.total().to_json(),
         "replicas": replicas,
     })
 }
 
 /// Returns the counters of one replica, with its name.
 pub fn replica_to_json(id: ReplicaId, counters: &Counters) -> Value {
-    let mut json = with_former_names(counters.to_json());
+    let mut json = counters.to_json();
     json["replica"] = json!(id.to_string());
     json
-}
-
-/// Repeats renamed counters under their former names.
-fn with_former_names(mut counters: Value) -> Value {
-    Named::Field.repeat_in(&mut counters);
-    Named::Message.repeat_in(&mut counters["sends"]);
-    Named::Message.repeat_in(&mut counters["receives"]);
-    Named::Reason.repeat_in(&mut counters["ignored"]);
-    Named::Rule.repeat_in(&mut counters["rules"]);
-    counters
 }

@@ -11,11 +11,11 @@ use epaxos_core::script::session::ScriptRequest;
 use epaxos_screens::screen_event::ScreenEvent;
 
 /// The monitor's ends of the channels of a cluster.
-pub(crate) struct ClusterLink {
-    pub config: ClusterConfig,
-    pub requests: UnboundedSender<ScriptRequest>,
-    pub reports: UnboundedReceiver<Report>,
-    pub backlog: Arc<Backlog>,
+pub struct ClusterLink {
+    pub(crate) config: ClusterConfig,
+    pub(crate) requests: UnboundedSender<ScriptRequest>,
+    pub(crate) reports: UnboundedReceiver<Report>,
+    pub(crate) backlog: Arc<Backlog>,
 }
 
 impl ClusterLink {
@@ -52,7 +52,7 @@ impl ClusterLink {
 }
 
 /// Starts and ends clusters for the monitor. Its methods may block, and run outside of a runtime.
-pub(crate) trait ClusterHost: Send {
+pub trait ClusterHost: Send {
     /// Waits for the end of the live cluster, whose link is closed, and completes its output files.
     /// Returns a remark about those, if there are any.
     fn stop(&mut self) -> Option<String>;

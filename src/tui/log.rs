@@ -29,9 +29,8 @@ where
     tui_logger::set_default_level(tui_logger::LevelFilter::Debug);
     tui_logger::set_hot_buffer_depth(LOG_ENTRIES_PER_TICK);
     tui_logger::move_events();
-    let shown = Targets::new()
-        .with_default(LevelFilter::INFO)
-        .with_target(env!("CARGO_CRATE_NAME"), LevelFilter::DEBUG);
+    let shown =
+        Targets::new().with_default(LevelFilter::INFO).with_target("epaxos", LevelFilter::DEBUG);
     tui_logger::TuiTracingSubscriberLayer.with_filter(shown)
 }
 

@@ -23,7 +23,7 @@ pub mod input;
 pub mod state_folder;
 pub mod terminal;
 
-pub(crate) mod clusters;
+pub mod clusters;
 pub(crate) mod environment;
 pub(crate) mod visit;
 
@@ -38,12 +38,10 @@ mod workers;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ratatui::crossterm::event::Event;
 use rustix::io::Errno;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tokio_util::sync::CancellationToken;
 
 use crate::files::streams;
@@ -57,56 +55,23 @@ use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
 use crate::tui::visit::Visit;
 use crate::tui::workers::{WorkerResult, Workers};
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::Severity;
 use epaxos_screens::effect::UiEffect;
+use epaxos_screens::picture;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::theme::Theme;
-
-pub use epaxos_screens::{
-    app, area, command, completion, context, draw, effect, exporting, glossary, glyphs, keys, list,
-    overlay, pane, panes, picture, prompt, prompt_command, render, saving, screen_event, screens,
-    theme, timeline_command,
-};
 
 pub use crate::tui::log::{log_layer, log_pane};
 pub use crate::tui::options::{MonitorOptions, Opening, RerunFn};
 
-/// Runs the monitor until the user quits, and returns the final view. Restores the terminal in
-/// every case. Acknowledges processed reports in `backlog`.
+/// Runs the monitor on a link until the user quits, and restores the terminal in every case. `setup` prepares the
+/// first screen. With a `host`, the user can start further clusters.
 ///
 /// Call it within a tokio runtime, on a thread that may block.
-pub fn run(
-    options: MonitorOptions,
-    config: ClusterConfig,
-    requests: UnboundedSender<ScriptRequest>,
-    reports: UnboundedReceiver<Report>,
-    backlog: Arc<Backlog>,
-) -> io::Result<View> {
-    show(options, ClusterLink { config, requests, reports, backlog }, |app| app, None)
-        .map(|app| app.context.view)
-}
-
-/// Runs the monitor without a live cluster, for example on a recording. `setup` prepares the first
-/// screen.
-///
-/// Call it within a tokio runtime, on a thread that may block.
-pub fn run_offline(
-    options: MonitorOptions,
-    config: ClusterConfig,
-    setup: impl FnOnce(App) -> App,
-) -> io::Result<View> {
-    show(options, ClusterLink::closed(config), setup, None).map(|app| app.context.view)
-}
-
-/// Runs the monitor on a link. With a `host`, the user can start further clusters.
-pub(crate) fn show(
+pub fn show(
     options: MonitorOptions,
     link: ClusterLink,
     setup: impl FnOnce(App) -> App,

@@ -13,7 +13,7 @@ use epaxos_core::{Checker, Cluster, ClusterConfig, ScriptCommand, SimulatedClust
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::removed::RemovedRule;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 use epaxos_server::replica::standalone::Standalone;
 use fastrand::Rng;
 

@@ -18,9 +18,9 @@ use epaxos_protocol::event::Rule;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;
 use epaxos_screens::glossary;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::input::{KeyCode, KeyEvent, KeyModifiers};
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::screens::layout::Screen;
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, Theme};
 
 use crate::support::documents;
@@ -396,7 +396,7 @@ fn introductions_name_every_module() {
         let modules = code.iter().filter_map(|line| {
             line.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')
         });
-        for module in modules.filter(|module| *module != "retired") {
+        for module in modules {
             let named = [format!("`{module}`"), format!("[{module}]")];
             assert!(named.iter().any(|name| introduction.contains(name)), "{file} lacks {module}");
         }

@@ -4,35 +4,33 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::{fmt, fs};
 
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::encoding::{encode, try_decode};
+use epaxos_core::observe::former_names::{Named, former_wording};
+use epaxos_core::observe::query::Query;
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::timeline::branch_format::recording;
 use epaxos_core::timeline::opened_run::OpenedRun;
-use epaxos_screens::Wins;
+use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::thresholds::Threshold;
 use epaxos_screens::command::UiCommand;
 use epaxos_screens::context::LessonProgress;
-use epaxos_screens::screens::layout::Screen;
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::epaxos::thresholds::Threshold;
-use epaxos_tui::observe::cluster_event::ClusterEvent;
-use epaxos_tui::observe::encoding::{encode, try_decode};
-use epaxos_tui::observe::former_names::{Named, former_wording};
-use epaxos_tui::observe::query::Query;
-use epaxos_tui::observe::trace::TraceLine;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::timeline::branch_format::recording;
-use epaxos_tui::timeline::reader::Recorded;
-use epaxos_tui::timeline::saved_run::SavedRun;
-use epaxos_tui::timeline::tree::BranchId;
+use epaxos_screens::{Wins, key_bindings};
 use epaxos_tui::tools::simulate::SimulationSearch;
 use epaxos_tui::tui::state_folder::StateFolder;
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
-/// The test that `export rust` wrote in that release.
+/// The tests that `export rust` wrote in these releases.
 #[path = "../released/e2cf38e/exported_test.rs"]
 mod exported;
 
-#[path = "../released/e2cf38e/items.rs"]
-#[rustfmt::skip]
-mod items;
+#[path = "../released/e264324a/exported_test.rs"]
+mod exported_later;
 
 fn folder() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released"))
@@ -125,7 +123,7 @@ fn long_every_kind_of_step_survives_saving() {
 
 #[test]
 fn a_released_link_opens_at_its_step() {
-    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805"] {
+    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805", "e264324a"] {
         let link = read(&format!("{release}/link.txt"));
         let run = OpenedRun::read("the link", link.as_bytes()).unwrap();
         assert_eq!(run.problems, [""; 0]);
@@ -150,7 +148,7 @@ fn the_progress_that_a_browser_has_stored_is_read_whole() {
             serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
         serde_json::from_str(&storage["epaxos-tui progress /site/"]).unwrap()
     };
-    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805"] {
+    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805", "e264324a"] {
         let progress = &stored_by(release)["The fast path"];
         assert_eq!(progress.page, 1);
         assert_eq!(progress.answers, [(1, 1)].into());
@@ -161,7 +159,7 @@ fn the_progress_that_a_browser_has_stored_is_read_whole() {
 
 #[test]
 fn the_wins_that_a_browser_has_stored_are_read_whole() {
-    for release in ["150a180c", "db6a8805"] {
+    for release in ["150a180c", "db6a8805", "e264324a"] {
         let storage: BTreeMap<String, String> =
             serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
         let wins: Wins = serde_json::from_str(&storage["epaxos-tui wins /site/"]).unwrap();
@@ -172,7 +170,7 @@ fn the_wins_that_a_browser_has_stored_are_read_whole() {
 
 #[test]
 fn the_progress_that_a_terminal_has_stored_is_read_whole() {
-    for release in ["150a180c", "db6a8805"] {
+    for release in ["150a180c", "db6a8805", "e264324a"] {
         let state = StateFolder { path: folder().join(release), saved_runs: 0 };
         let lessons = state.load().unwrap().lessons;
         assert_eq!(lessons["A cycle, and the order of execution"].answers, [(0, 0)].into());
@@ -182,26 +180,35 @@ fn the_progress_that_a_terminal_has_stored_is_read_whole() {
 
 #[test]
 fn a_released_run_of_inputs_has_its_steps_its_bookmark_and_its_branch() {
-    let text = read("db6a8805/saved-runs/run-00001799025883428027.json");
-    let (mut tree, bookmarks) = serde_json::from_str::<SavedRun>(&text).unwrap().restore().unwrap();
-    assert_eq!(bookmarks["first"], (BranchId::MAIN, 9));
-    let branches: Vec<_> = tree.iter().map(|(id, branch)| (id, branch.len())).collect();
-    assert_eq!(branches.iter().map(|(_, steps)| *steps).collect::<Vec<_>>(), [18, 6]);
-    for (branch, steps) in branches {
-        assert_eq!(tree.at(branch, steps).unwrap().view().log.len(), steps);
+    for file in [
+        "db6a8805/saved-runs/run-00001799025883428027.json",
+        "e264324a/saved-runs/run-00001799146290193806-piped.json",
+    ] {
+        let (mut tree, bookmarks) =
+            serde_json::from_str::<SavedRun>(&read(file)).unwrap().restore().unwrap();
+        assert_eq!(bookmarks["first"], (BranchId::MAIN, 9));
+        let branches: Vec<_> = tree.iter().map(|(id, branch)| (id, branch.len())).collect();
+        assert_eq!(branches.iter().map(|(_, steps)| *steps).collect::<Vec<_>>(), [18, 6]);
+        for (branch, steps) in branches {
+            assert_eq!(tree.at(branch, steps).unwrap().view().log.len(), steps);
+        }
     }
 }
 
 #[test]
 fn each_former_name_means_the_present_one() {
     for (former, present) in Named::KeyCommand.renamed() {
-        assert_eq!(UiCommand::parse(former).map(UiCommand::name), Some(present));
+        let keys = |name| {
+            let keys = key_bindings().with_file(&format!("normal F12 {name}"));
+            keys.map(|keys| keys.to_string()).map_err(|error| error.to_string())
+        };
+        assert_eq!(keys(former), keys(present));
+        assert!(UiCommand::parse(present).is_some() && UiCommand::parse(former).is_none());
     }
     for (former, present) in Named::Event.renamed() {
         let term = |name| Query::term(&format!("event={name}")).unwrap();
         assert_eq!(term(former), term(present));
     }
-    assert_eq!(Screen::parse("Cockpit"), Some(Screen::Overview));
     for (former, present) in [
         ("recover R1", "restart R1"),
         ("hold kind=Gone", "hold kind=Truncated"),

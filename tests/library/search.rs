@@ -10,8 +10,8 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome, ShortestAmong};
 use epaxos_protocol::rules::Rules;
+use epaxos_screens::Row;
 use epaxos_screens::completion::{KnownNames, candidates};
-use epaxos_screens::timeline_command::USAGES;
 
 use crate::size::sample;
 use crate::support::mutations;
@@ -98,8 +98,8 @@ fn long_every_offered_condition_can_be_found() {
     let crashed =
         || after(ClusterConfig::new(3), &["pause", "put x 1 @R0", "put x 2 @R1", "crash R0"]);
     let usages = ["find", "until"].map(|name| {
-        let usage = USAGES.iter().find(|usage| usage.name == name).expect("the command exists");
-        usage.arguments.split('|').map(str::to_owned).collect::<Vec<_>>()
+        let row = Row::named(name).expect("the command exists");
+        row.arguments().split('|').map(str::to_owned).collect::<Vec<_>>()
     });
     let known = KnownNames { replicas: 3, ..KnownNames::default() };
     let completed = ["find ", "until "].map(|line| candidates(line, &known).1);

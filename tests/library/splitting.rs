@@ -22,7 +22,7 @@ use epaxos_protocol::node::{
 use epaxos_protocol::replica::{HOLD_AFTER, Options};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::time::Time;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 use fastrand::Rng;
 
 const BATCHES: BatchLimits = BatchLimits { commands: 1024, bytes: 1 << 20 };

@@ -11,7 +11,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{HOLD_AFTER, Options};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::time::Time;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 
 use crate::size::sample;
 

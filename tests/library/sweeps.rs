@@ -11,8 +11,8 @@ use epaxos_protocol::rules::Rules;
 use epaxos_protocol::stored_writes::{RecentWrite, StoredWrites};
 use epaxos_protocol::thresholds::Thresholds;
 use epaxos_protocol::{
-    Action, Envelope, Grouping, Host, Node, NodeOptions, OpenGate, Operation, Options, Outcome,
-    ReplicaId, Request, Requester, Time,
+    Action, Envelope, Grouping, Node, NodeOptions, OpenGate, Operation, Options, Outcome,
+    ReplicaId, Request, Requester, Restartable, Time,
 };
 
 const THRESHOLD: u64 = 20;
@@ -28,7 +28,8 @@ impl Trio {
     fn new(permits_sweeps: bool) -> Self {
         let thresholds = Thresholds::from_named([("swept-records", THRESHOLD)]).unwrap();
         let node = |id| {
-            let host = Host::new(Options { observed: false, thresholds, ..Options::new(id, 3) });
+            let host =
+                Restartable::new(Options { observed: false, thresholds, ..Options::new(id, 3) });
             let mut node = Node::new(host, OpenGate::default(), NodeOptions::default());
             node.permit_sweeps(permits_sweeps);
             node
@@ -129,7 +130,7 @@ impl Direct {
     }
 
     fn execute(&mut self, command: Command) {
-        self.0.execute_with(&Payload::one(command), &Rules::STANDARD, &self.1);
+        self.0.execute(&Payload::one(command), &Rules::STANDARD, &self.1);
     }
 
     fn write(&mut self, client: &str, number: u64, operation: Operation) {

@@ -23,17 +23,6 @@ fn the_generated_code_of_the_server_is_current() {
     }
 }
 
-/// Operators filter the log by the released names, and the default name is that of the module.
-#[test]
-fn the_server_names_the_target_of_each_line_of_its_log() {
-    for (path, text) in sources("crates/server/src") {
-        for level in ["trace!(", "debug!(", "info!(", "warn!(", "error!("] {
-            let is_named = |rest: &str| rest.trim_start().starts_with("target: LOG_TARGET");
-            assert!(text.split(level).skip(1).all(is_named), "{}: {level}", path.display());
-        }
-    }
-}
-
 /// A recording must replay in a browser, where pointers have half the size. Only gates ask for the size of a message.
 #[test]
 fn no_step_depends_on_the_size_of_a_type() {

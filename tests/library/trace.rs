@@ -9,7 +9,6 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{
     ClusterConfig, ClusterEvent, Effect, ShownState, Step, StepInput,
 };
-use epaxos_core::observe::former_names::Named;
 use epaxos_core::observe::schema;
 use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
@@ -488,24 +487,24 @@ fn output_lines_have_the_documented_fields() {
 }
 
 /// Returns the names and types of the fields of a counter. `protocol.md` lists messages and rules.
-fn counter_fields(document: &str, counter: &str) -> (Named, Vec<Vec<String>>) {
+fn counter_fields(document: &str, counter: &str) -> Vec<Vec<String>> {
     let table = |heading| documents::rows(documents::section(document, heading));
     let first_cells = |text| documents::rows(text).into_iter().map(|row| row[0].clone());
     let number = |name| vec![name, "number".to_owned()];
     let protocol = documents::read("protocol.md");
     match counter {
-        "counters" => (Named::Field, table("### Counters")),
-        "histogram" => (Named::Field, table("### Histogram")),
-        "by reason" => (Named::Reason, table("### Reasons")),
+        "counters" => table("### Counters"),
+        "histogram" => table("### Histogram"),
+        "by reason" => table("### Reasons"),
         "by kind" => {
             let messages = documents::section(&protocol, "## Messages");
             let kinds = first_cells(messages.split_once("\n### ").unwrap().0);
-            (Named::Message, ["total".to_owned()].into_iter().chain(kinds).map(number).collect())
+            ["total".to_owned()].into_iter().chain(kinds).map(number).collect()
         }
         "by rule" => {
             let is_rule = |cell: &String| cell.len() == 2 && cell.starts_with(['Q', 'V', 'W']);
             let rules: BTreeSet<_> = first_cells(&protocol).filter(is_rule).collect();
-            (Named::Rule, rules.into_iter().map(number).collect())
+            rules.into_iter().map(number).collect()
         }
         _ => panic!("\"{counter}\" is not a type"),
     }
@@ -513,12 +512,10 @@ fn counter_fields(document: &str, counter: &str) -> (Named, Vec<Vec<String>>) {
 
 /// Compares a counter with its documented fields, and its parts with theirs.
 fn check_metrics(document: &str, object: &Value, counter: &str, skip: Option<&str>) {
-    let (kind, rows) = counter_fields(document, counter);
+    let rows = counter_fields(document, counter);
     let expected = rows.iter().filter(|row| Some(row[0].as_str()) != skip);
-    let (keys, former): (Vec<_>, Vec<_>) =
-        object.as_object().unwrap().keys().partition(|key| kind.present(key) == *key);
-    assert!(former.iter().all(|key| object[key] == object[kind.present(key)]), "{object}");
-    assert!(keys.into_iter().eq(expected.clone().map(|row| &row[0])), "{counter}: {object}");
+    let keys = object.as_object().unwrap().keys();
+    assert!(keys.eq(expected.clone().map(|row| &row[0])), "{counter}: {object}");
     for row in expected {
         let value = &object[&row[0]];
         match row[1].as_str() {

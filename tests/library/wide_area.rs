@@ -7,7 +7,7 @@ use epaxos_core::sim::closed_loop::ClosedLoop;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::time::Time;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 use epaxos_tui::bench::due::Pace;
 use epaxos_tui::bench::load::{CallMode, Limit, Load};
 use epaxos_tui::bench::wide_area::{SiteResult, WideAreaReport, measure_virtually};

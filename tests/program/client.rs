@@ -94,14 +94,15 @@ fn endless_input_is_refused() {
 }
 
 #[test]
-fn released_calls_keep_their_meaning() {
+fn a_value_may_begin_with_a_dash_but_an_option_is_no_value() {
     let cluster = ready();
-    for value in ["-5", "--word", "--json", "--at", "--count=2"] {
-        let put = cluster.client(&format!("--at 1 put x {value}")).success();
-        let warns = !matches!(value, "-5" | "--word");
-        assert_eq!(!put.get_output().stderr.is_empty(), warns, "{value}");
-        put.stdout(format!("wrote \"x\": \"{value}\" to R1\n"));
+    for (words, value) in [("-5", "-5"), ("--word", "--word"), ("-- --json", "--json")] {
+        let put = cluster.client(&format!("--at 1 put x {words}")).success();
+        put.stderr("").stdout(format!("wrote \"x\": \"{value}\" to R1\n"));
     }
+    let put = cluster.command("propose put x --json").write_stdin("piped").assert().success();
+    assert_eq!(objects(&put)[0]["key"], "x");
+    assert_eq!(objects(&cluster.client("get x --json"))[0]["value"], "piped");
     assert_eq!(objects(&cluster.client("put put v --json"))[0]["key"], "put");
     let lines = [0, 1, 2, 0].map(|id| format!("read \"put\": \"v\" from R{id}\n"));
     cluster.client("--round-robin --count 4 get put").success().stdout(lines.concat());

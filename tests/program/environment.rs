@@ -172,7 +172,7 @@ fn the_log_contains_important_events_and_more_on_request() {
     assert!(log.contains("the link from R0 to R1 is down: "), "{log}");
     assert!(!log.contains("DEBUG") && !log.contains("h2::"), "unexpected details: {log}");
     let log = run_and_log(&["-v"], None, "rejected a request");
-    assert!(log.contains("DEBUG epaxos_tui::net::server: R0 has stopped serving"), "{log}");
+    assert!(log.contains("DEBUG epaxos_server::net::server: R0 has stopped serving"), "{log}");
     // The environment variable overrides the option.
     let log = run_and_log(&["-v"], Some("error"), "R0 listens at");
     assert!(!log.contains("rejected a request"), "{log}");

@@ -1,22 +1,21 @@
-//! Compares the names that programs rely on with `tests/released/interface.txt`. No line may leave this
-//! list. `UPDATE_GOLDENFILES=1 cargo test --test program interface -- --ignored` adds the new ones.
+//! Compares the names that programs rely on with `tests/released/interface.txt`. A line leaves this
+//! list only with an upgrade step in the changelog.
+//! `UPDATE_GOLDENFILES=1 cargo test --test program interface -- --ignored` adds the new ones.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
-use std::process::Command;
 
 use epaxos_core::observe::schema::EVENTS;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_screens::command::UiCommand;
 use serde_json::Value;
 
 use crate::released::{output, released};
 use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::processes::{Process, program_path};
+use crate::support::processes::Process;
 
 /// Returns the path of each field in a sequence of JSON values, such as `total.sends`.
 pub fn json_paths(text: &str) -> BTreeSet<String> {
@@ -120,21 +119,6 @@ fn client_outputs() -> [(&'static str, String); 3] {
     [("propose", answers), json("status"), json("members")]
 }
 
-/// Returns whether the program accepts a name that it does not offer.
-fn is_hidden_alias(line: &str) -> bool {
-    match line.split(' ').collect::<Vec<_>>()[..] {
-        ["flag", ref words @ ..] => {
-            // An unknown option is an error even before --help.
-            let output = Command::new(program_path()).args(words).arg("--help").output().unwrap();
-            output.status.success()
-                || String::from_utf8(output.stderr).unwrap().contains("a value is required for")
-        }
-        ["script", name] => ScriptCommand::explain(name).is_some(),
-        ["key", name] => UiCommand::parse(name).is_some(),
-        _ => false,
-    }
-}
-
 #[test]
 fn the_messages_of_the_starters_are_a_part_of_the_api() {
     let all = rpcs("proto");
@@ -164,7 +148,7 @@ fn long_no_released_name_has_vanished() {
     let file = released().join("interface.txt");
     let listed: BTreeSet<_> =
         fs::read_to_string(&file).unwrap().lines().map(str::to_owned).collect();
-    let vanished: Vec<_> = listed.difference(&offered).filter(|it| !is_hidden_alias(it)).collect();
+    let vanished: Vec<_> = listed.difference(&offered).collect();
     assert!(vanished.is_empty(), "these names no longer work: {vanished:#?}");
     if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
         let lines = listed.union(&offered).flat_map(|line| [line, "\n"]);

@@ -252,7 +252,7 @@ fn anonymous_requests_have_new_numbers_after_a_restart() {
     use epaxos_core::control::request::Report;
     use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
     use epaxos_protocol::id::ReplicaId;
-    use epaxos_server::live::embedded::ClusterOptions;
+    use epaxos_server::ClusterOptions;
     use epaxos_server::replica::standalone::Standalone;
 
     let test = ProcessCluster::stopped(3);

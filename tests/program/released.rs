@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use epaxos_core::observe::former_names::Named;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::replica::standalone::stored_members;
 use serde_json::Value;
@@ -56,7 +57,7 @@ fn long_every_released_file_opens_whole() {
             }
             ("conflict.script", _) => check_metrics(&file, scratch.path()),
             (_, "script") => {
-                let (cluster, retain) = (["--replicas", "5"], ["--keep", "2", "--keep-most", "99"]);
+                let (cluster, retain) = (["--replicas", "5"], ["--retain", "2", "--max-lag", "99"]);
                 run(&[&["run", path, "--gossip-every", "4"], &cluster[..], &retain].concat());
             }
             (_, "lesson") => {
@@ -102,14 +103,17 @@ fn long_every_released_file_opens_whole() {
     }
 }
 
-/// The script still answers, and its metrics have every field that they had.
+/// The script still answers, and its metrics have every field that they had, under its present name.
 fn check_metrics(script: &Path, scratch: &Path) {
     let path = script.to_str().unwrap();
     let answers = output(scratch, &["run", path, "--replicas", "5", "--metrics", "now.metrics"]);
     assert!(answers.contains("get x = "), "{answers}");
     let files = [script.with_extension("metrics"), scratch.join("now.metrics")];
     let [then, now] = files.map(|file| json_paths(&fs::read_to_string(file).unwrap()));
-    assert_eq!(then.difference(&now).next(), None, "{path}");
+    let kinds = [Named::Field, Named::Message, Named::Reason, Named::Rule];
+    let former: Vec<_> = kinds.into_iter().flat_map(Named::renamed).map(|(name, _)| name).collect();
+    let is_former = |field: &&String| field.split('.').any(|part| former.contains(&part));
+    assert_eq!(then.difference(&now).find(|field| !is_former(field)), None, "{path}");
     fs::remove_file(scratch.join("now.metrics")).unwrap();
 }
 

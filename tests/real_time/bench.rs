@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assert_cmd::Command;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 use epaxos_tui::bench::due::Pace;
 use epaxos_tui::bench::load::{CallMode, Limit, Load, Progress};
 use epaxos_tui::bench::sample::Sample;

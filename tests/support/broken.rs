@@ -10,7 +10,7 @@ use std::process::{self, Command, Stdio};
 
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::Rules;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 use epaxos_server::replica::standalone::Standalone;
 use epaxos_tui::cli;
 use epaxos_tui::config::Config;

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::storage::error::StorageError;
 use epaxos_server::storage::identity::StorageIdentity;
-use epaxos_server::storage::medium::Medium;
 use epaxos_server::storage::record_file::{FIRST_POSITION, RecordFile};
 use epaxos_server::storage::replica_storage::ReplicaStorage;
+use epaxos_server::world::medium::Medium;
 use fastrand::Rng;
 
 /// The files of a replica on a disk that fails after a number of operations. Clones share it.

@@ -20,9 +20,9 @@ use epaxos_protocol::replica::Options;
 use epaxos_protocol::time::Time;
 use epaxos_server::net::backup_file::{BackupItem, BackupReader};
 use epaxos_server::storage::identity::StorageIdentity;
-use epaxos_server::storage::medium::Medium;
 use epaxos_server::storage::record_file::RecordFile;
 use epaxos_server::storage::replica_storage::ReplicaStorage;
+use epaxos_server::world::medium::Medium;
 use epaxos_tui::tools::jepsen;
 use serde_json::json;
 

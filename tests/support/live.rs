@@ -13,10 +13,11 @@ use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster, StartError};
+use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::live::remote::AttachOptions;
 use epaxos_server::replica::driver::UserOperation;
 use epaxos_server::replica::event_throttle::Subscriber;
+use epaxos_server::{ClusterOptions, StartError};
 use tokio::runtime::Handle;
 
 use super::limits;

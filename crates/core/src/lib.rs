@@ -36,9 +36,6 @@
 //   it. `timeline` records and replays runs, and creates branches. `lesson` plays lessons, and
 //   `challenge` judges the moves of a learner.
 
-#[doc(hidden)]
-pub use epaxos_protocol::{self as epaxos, kv};
-
 #[cfg_attr(doc, doc(hidden))]
 pub mod challenge;
 #[cfg_attr(doc, doc(hidden))]

@@ -70,10 +70,6 @@ pub struct Restartable<M> {
     state: State<M>,
 }
 
-/// The released name.
-#[doc(hidden)]
-pub use self::Restartable as Host;
-
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum State<M> {
     Up(Box<Participant<M>>),

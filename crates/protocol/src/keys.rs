@@ -3,20 +3,16 @@
 mod by_key;
 mod large_map;
 mod map;
-mod retired;
 
 use std::num::NonZeroU32;
 
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Key, Operation, Payload, SCANS};
-use crate::thresholds::Threshold;
 
 pub use self::by_key::ByKey;
 pub(crate) use self::large_map::LargeKeyMap;
 pub use self::map::{KeyMap, KeyText};
-#[expect(deprecated, reason = "the released paths stay")]
-pub use self::retired::{FoundKey, Lookup};
 
 /// The id of a key: a number from 1, so that an `Option<KeyId>` takes no more memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -191,11 +187,6 @@ impl Keys {
         self.len() as u64 > spare.saturating_add(growth * self.len_after_free as u64)
     }
 
-    /// Like [`Keys::has_grown`], with the default growth.
-    pub fn should_free_unused(&self, spare: u64) -> bool {
-        self.has_grown(Threshold::KeyGrowth.default_value(), spare)
-    }
-
     /// Frees the ids of all keys for which `is_used` returns `false`. Returns these ids in order.
     pub fn free_unused(&mut self, mut is_used: impl FnMut(KeyId) -> bool) -> &[KeyId] {
         let first = self.free.len();
@@ -279,11 +270,11 @@ mod tests {
         };
         let first: Vec<_> = ["x", "y", "z"].map(|key| id(&mut keys, key)).into();
         assert_eq!(first, [0, 1, 2]);
-        assert!(keys.should_free_unused(2) && !keys.should_free_unused(3));
+        assert!(keys.has_grown(2, 2) && !keys.has_grown(2, 3));
         assert_eq!(keys.free_unused(|key| key.index() == 1), [0, 2].map(KeyId::from_index));
-        assert_eq!((keys.len(), keys.should_free_unused(2)), (1, false));
+        assert_eq!((keys.len(), keys.has_grown(2, 2)), (1, false));
         let then: Vec<_> = ["v", "w", "x", "y"].map(|key| id(&mut keys, key)).into();
         assert_eq!(then, [2, 0, 3, 1]);
-        assert!(keys.should_free_unused(1) && !keys.should_free_unused(2));
+        assert!(keys.has_grown(2, 1) && !keys.has_grown(2, 2));
     }
 }

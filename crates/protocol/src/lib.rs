@@ -69,8 +69,7 @@
 //    `epoch`, `feasibility`, `membership`.
 // 6. Limits and copies of the state: `retention`, `thresholds`, `round_trips`, `snapshot`,
 //    `stored_writes`, `image`, `excerpt`, `validity`.
-// 7. Data structures and functions: `keys`, `space`, `log_size`, `fnv`, `rng`. `retired` has the
-//    deprecated items.
+// 7. Data structures and functions: `keys`, `space`, `log_size`, `fnv`, `rng`.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod attributes;
@@ -121,7 +120,6 @@ pub mod quorum;
 pub mod replica;
 #[cfg_attr(doc, doc(hidden))]
 pub mod retention;
-mod retired;
 #[cfg_attr(doc, doc(hidden))]
 pub mod rng;
 #[cfg_attr(doc, doc(hidden))]
@@ -142,12 +140,6 @@ pub mod thresholds;
 pub mod time;
 #[cfg_attr(doc, doc(hidden))]
 pub mod validity;
-
-#[doc(hidden)]
-#[expect(deprecated, reason = "the released path stays")]
-pub use self::retired::prefetch;
-#[doc(hidden)]
-pub use self::{feasibility as admission, host::Host};
 
 #[doc(inline)]
 pub use self::command::{Command, Key, Listing, Operation, Outcome, RequestId, Transaction, Value};

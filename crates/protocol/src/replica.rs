@@ -74,7 +74,6 @@ pub use self::copy::{CopyOrder, CopySize};
 pub use self::deviations::Deviation;
 pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;
-pub use self::limits::{AHEAD_MAX, BACKLOG_BYTES_MAX, LAGGING_BYTES_MAX};
 pub use self::options::{HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
 pub use self::requests::{REMEMBERED_WRITES, record_growth_max};
 pub use self::stored_state::{JournalError, StoredState};
@@ -354,18 +353,6 @@ impl<M: StateMachine> Replica<M> {
     /// Returns the number of keys in the conflict index.
     pub fn known_keys(&self) -> usize {
         self.conflicts.key_count()
-    }
-
-    /// Returns the number of undecided instances whose commands this replica knows.
-    #[deprecated(note = "count the instances of the durable state")]
-    pub fn undecided_count(&self) -> usize {
-        self.conflicts.undecided_count()
-    }
-
-    /// Returns whether a committed instance waits for the decision of another one.
-    #[deprecated(note = "the event `Blocked` reports this")]
-    pub fn is_blocked(&self) -> bool {
-        self.execution.pending() > 0
     }
 
     /// Returns whether the replica is trying to decide an instance.

@@ -100,9 +100,6 @@ pub struct ShownState {
     pub excerpt: Option<Box<Excerpt>>,
 }
 
-/// The released name.
-pub use self::ShownState as Snapshot;
-
 /// What an observer sees of a replica that is too large to show whole.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Excerpt {

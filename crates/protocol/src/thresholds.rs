@@ -75,12 +75,6 @@ impl Threshold {
     /// All thresholds.
     pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
 
-    /// Returns the name used in options and recordings.
-    #[deprecated(note = "convert the threshold with `into`")]
-    pub fn name(self) -> &'static str {
-        self.into()
-    }
-
     /// Returns the value of a real cluster, which is also the highest one.
     #[expect(clippy::match_same_arms, reason = "equal values are unrelated")]
     pub const fn default_value(self) -> u64 {
@@ -149,7 +143,7 @@ impl SliceRules {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ThresholdError {
     /// No threshold has this name.
-    #[error("unknown threshold \"{0}\"; expected one of {all}", all = Threshold::ALL.map(Threshold::name).join(", "))]
+    #[error("unknown threshold \"{0}\"; expected one of {all}", all = Threshold::ALL.map(<&str>::from).join(", "))]
     Name(String),
     /// The value is too low or too high.
     #[error("{0} must be between {min} and {max}, not {1}", min = .0.min_value(), max = .0.default_value())]

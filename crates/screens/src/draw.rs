@@ -31,7 +31,7 @@ use crate::offer::Offer;
 use crate::pane::Placement;
 use crate::theme::Theme;
 
-pub use crate::text;
+use crate::text;
 
 /// Draws the frame of a pane, with a title on the left and a remark on the right. Returns the area
 /// inside the frame.

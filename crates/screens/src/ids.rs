@@ -1,7 +1,5 @@
 //! The names of the screens and of the panes. Commands and keys need them, but no layout.
 
-use epaxos_core::observe::former_names::Named;
-
 /// The screens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Screen {
@@ -56,8 +54,6 @@ impl Screen {
 
     /// Returns the screen with this name. Ignores case.
     pub fn parse(name: &str) -> Option<Self> {
-        let name = name.to_ascii_lowercase();
-        let name = Named::Screen.present(&name);
         Self::ALL.into_iter().find(|screen| screen.name().eq_ignore_ascii_case(name))
     }
 }

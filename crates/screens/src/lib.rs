@@ -51,7 +51,6 @@
 //   `events` passes input on, and `render` draws, also into a `picture`.
 // * For a web page: the `outline` has all that surrounds the panes, as `prose`.
 // * For a screen reader or a pipe: `plain` has the monitor as lines of text.
-// * For programs written against a release: `retired`.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod app;
@@ -67,6 +66,8 @@ pub mod draw;
 pub mod effect;
 #[cfg_attr(doc, doc(hidden))]
 pub mod glyphs;
+#[cfg_attr(doc, doc(hidden))]
+pub mod ids;
 pub mod input;
 #[cfg_attr(doc, doc(hidden))]
 pub mod keys;
@@ -100,9 +101,7 @@ pub mod theme;
 
 mod events;
 mod graph;
-mod ids;
 mod plain;
-mod retired;
 mod shell;
 
 #[doc(inline)]
@@ -124,6 +123,6 @@ pub use self::screen_event::ScreenEvent;
 #[doc(inline)]
 pub use self::screens::key_bindings;
 #[cfg_attr(doc, doc(hidden))]
-pub use self::shell::{completion, exporting, glossary, prompt_command, saving, timeline_command};
+pub use self::shell::{completion, exporting, glossary, row::Row, saving, timeline_command};
 #[doc(inline)]
 pub use self::theme::Theme;

@@ -41,19 +41,6 @@ pub fn for_file(name: &str, buffer: &Buffer, theme: Theme) -> String {
     if name.to_lowercase().ends_with(".txt") { text(buffer) } else { svg(buffer, theme) }
 }
 
-/// Gives each cell the colours that it has in an SVG file, for a front end without colours of its own. The
-/// background of the whole picture stays [`Color::Reset`].
-#[deprecated(note = "`picture::svg` resolves the colours")]
-pub fn resolve_colors(buffer: &mut Buffer, theme: Theme) {
-    let colors = SvgColors::of(theme);
-    for cell in &mut buffer.content {
-        let CellStyle { foreground, background, modifier } = CellStyle::of(cell, &colors);
-        cell.fg = Color::from_u32(foreground.0);
-        cell.bg = background.map_or(Color::Reset, |color| Color::from_u32(color.0));
-        cell.modifier = modifier - Modifier::REVERSED;
-    }
-}
-
 /// Returns the declarations of CSS that give a text the look of a style.
 pub fn css(style: Style, theme: Theme) -> String {
     let CellStyle { foreground, background, modifier } =

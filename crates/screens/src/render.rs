@@ -17,7 +17,6 @@ use ratatui::{Frame, Terminal};
 
 use crate::app::App;
 use crate::area::SizeClass;
-use crate::command::UiCommand;
 use crate::glyphs;
 use crate::offer::Offer;
 use crate::screens::layout::{Layout, MIN_SIZE};
@@ -85,11 +84,6 @@ pub fn offers(app: &App) -> Vec<Offer> {
 /// Returns the offer at a position.
 pub(crate) fn offer_at(at: Position, app: &App) -> Option<Offer> {
     offers(app).into_iter().rfind(|offer| offer.area.contains(at))
-}
-
-/// Returns the command whose hint is at a position.
-pub fn hint_at(at: Position, app: &App) -> Option<UiCommand> {
-    offer_at(at, app)?.command()
 }
 
 fn too_small(frame: &mut Frame, area: Rect, front_end: FrontEnd) {

@@ -12,7 +12,6 @@ pub mod glossary;
 pub mod help;
 pub mod line;
 mod lookup;
-pub mod prompt_command;
 pub mod rates;
 mod readers;
 pub mod row;

@@ -41,9 +41,6 @@
 // * `client` calls a cluster.
 // * `world` gives both their connections, files and random numbers.
 // * `live` is the cluster of a monitor: in this process, or in others.
-//
-// The targets of the log begin with `epaxos_tui`, the name of the program. They are released names, and do not
-// follow the modules.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod admission;

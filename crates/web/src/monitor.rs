@@ -12,7 +12,7 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::search::ScheduleSearch;
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::Severity;
-use epaxos_screens::screens::layout::{PaneId, Screen};
+use epaxos_screens::ids::{PaneId, Screen};
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, UiEffect};
 
 /// The size of a cluster, unless a link names another.

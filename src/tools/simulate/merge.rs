@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::tools::simulate::kinds::ViolationKind;
-use epaxos_core::observe::former_names::Named;
 
 /// The result of a search, as `sim --json` prints it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -72,16 +71,13 @@ fn add(counters: &mut Map<String, Value>, others: &Map<String, Value>) -> Option
         if let Value::Object(own) = own {
             add(own, other.as_object()?)?;
         } else {
-            let combine = if MAXIMA.contains(&Named::Coverage.present(name)) {
-                u64::max
-            } else {
-                u64::saturating_add
-            };
+            let combine =
+                if MAXIMA.contains(&name.as_str()) { u64::max } else { u64::saturating_add };
             *own = combine(own.as_u64()?, other.as_u64()?).into();
         }
     }
     (counters.len() == others.len()).then_some(())
 }
 
-/// The counters that are a maximum over the runs. All others are sums.
-const MAXIMA: [&str; 2] = ["largest_component", "longest_settling_ms"];
+/// The counters that are a maximum over the runs. All others are sums. Only stored results have the last name.
+const MAXIMA: [&str; 3] = ["largest_component", "longest_settling_ms", "longest_settling,_ms"];

@@ -8,7 +8,6 @@ use serde_json::{Map, Value, json};
 use crate::tools::simulate::kinds::ViolationKind;
 use crate::tools::simulate::{Failure, SearchReport};
 use epaxos_core::observe::count::counted;
-use epaxos_core::observe::former_names::Named;
 use epaxos_core::sim::coverage::Coverage;
 use epaxos_core::sim::pairs::Forgetting;
 use epaxos_protocol::event::Rule;
@@ -96,10 +95,7 @@ impl SearchReport {
         json.insert("verdict".to_owned(), json!(self.verdict_word()));
         let failure = self.failure.as_ref().map_or(Value::Null, Failure::to_json);
         json.insert("failure".to_owned(), failure);
-        let mut json = Value::from(json);
-        Named::Coverage.repeat_in(&mut json);
-        Named::Rule.repeat_in(&mut json["rules"]);
-        json
+        json.into()
     }
 }
 

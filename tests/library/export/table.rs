@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use epaxos_core::export::{Format, export};
-use epaxos_core::observe::former_names::Named;
 use epaxos_core::observe::view::View;
 use epaxos_tui::tools::metrics;
 use serde_json::Value;
@@ -53,10 +52,6 @@ pub fn check(name: &str, view: &View) {
     for ((column, object), label) in columns.iter_mut().zip(objects).zip(&header[1..]) {
         let mut numbers = BTreeMap::new();
         collect_numbers("", object, &mut numbers);
-        // Only the file repeats counters under their former names.
-        let kinds = [Named::Field, Named::Message, Named::Reason, Named::Rule];
-        let former: Vec<_> = kinds.into_iter().flat_map(Named::renamed).map(|(it, _)| it).collect();
-        numbers.retain(|counter, _| !counter.split('.').any(|part| former.contains(&part)));
         assert!(numbers.len() > 50, "{name}: only {} counters", numbers.len());
         column.retain(|counter, _| !counter.starts_with("log."));
         assert_eq!(*column, numbers, "{name}: {label}");

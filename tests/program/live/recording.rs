@@ -12,8 +12,8 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::reader::{Difference, NotARecording, Recorded};
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{LiveCluster, Rerun};
-use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_tui::tools::simulate::SimulationSearch;
 use proptest::prelude::*;
 

@@ -12,8 +12,8 @@ use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::command::Value;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::live::cluster::{LiveCluster, RerunError};
-use epaxos_server::live::embedded::{ClusterOptions, StartError};
 use epaxos_server::storage::replica_storage::replica_folder;
+use epaxos_server::{ClusterOptions, StartError};
 use epaxos_tui::tools::check::check;
 use tempfile::TempDir;
 

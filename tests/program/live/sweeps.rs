@@ -8,8 +8,8 @@ use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::thresholds::Thresholds;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_tui::tools::check::check;
 
 use crate::support::live::{record, start_live};

@@ -8,8 +8,9 @@ use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 use epaxos_screens::{App, WinStore, Wins};
+use epaxos_tui::tui::clusters::ClusterLink;
 use epaxos_tui::tui::state_folder::StateFolder;
-use epaxos_tui::tui::{MonitorOptions, run_offline};
+use epaxos_tui::tui::{MonitorOptions, show};
 use serde_json::Value;
 
 use super::Terminal;
@@ -206,10 +207,6 @@ fn panicking_monitor() {
     };
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _entered = runtime.enter();
-    run_offline(
-        MonitorOptions { state, ..MonitorOptions::default() },
-        ClusterConfig::new(3),
-        setup,
-    )
-    .unwrap();
+    let options = MonitorOptions { state, ..MonitorOptions::default() };
+    show(options, ClusterLink::closed(ClusterConfig::new(3)), setup, None).unwrap();
 }

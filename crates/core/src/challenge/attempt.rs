@@ -182,12 +182,6 @@ impl Attempt {
         Ok(())
     }
 
-    /// Returns the output of a command, such as `why`, without changing the attempt.
-    #[deprecated(note = "use `explain` with the view of the attempt")]
-    pub fn ask(&self, command: &ScriptCommand) -> Result<Vec<String>, String> {
-        Session::default().perform(&mut self.cluster.clone(), command)
-    }
-
     /// Returns the attempt after the author's solution. Call it before the first move.
     pub fn solution(&self) -> Result<Self, LessonError> {
         let mut attempt = self.clone();

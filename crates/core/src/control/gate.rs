@@ -60,12 +60,6 @@ impl Gate {
         Held { id, why }
     }
 
-    /// Returns whether the gate forwards every message unchanged.
-    #[deprecated(note = "use `NetworkConditions::is_open`")]
-    pub fn is_open(&self) -> bool {
-        self.open
-    }
-
     /// Returns the current network conditions.
     pub fn conditions(&self) -> &NetworkConditions {
         &self.conditions

@@ -165,9 +165,6 @@ pub const BUILT_IN: &[BundledLesson] = &[
     },
 ];
 
-/// The first 14 lessons of [`BUILT_IN`]. The length is part of the released type.
-pub const LESSONS: [BundledLesson; 14] = *BUILT_IN.first_chunk().expect("no lesson is removed");
-
 /// Returns the index of the built-in lesson with a name or a number from 1.
 pub fn find_lesson(word: &str) -> Option<usize> {
     let number = word.parse::<usize>().ok().and_then(|number| number.checked_sub(1));

@@ -12,7 +12,7 @@ use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::{Options, ReplyOn};
 
-pub use epaxos_protocol::step::{Effect, ShownState, Snapshot, Step, StepInput};
+pub use epaxos_protocol::step::{Effect, ShownState, Step, StepInput};
 
 /// The configuration of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

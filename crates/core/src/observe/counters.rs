@@ -11,7 +11,6 @@ use crate::observe::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, Reason, Reply, Rule};
-use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
@@ -65,9 +64,6 @@ pub struct Counters {
     pub skipped: u64,
     /// The time from proposal to commit at the leader, in microseconds.
     pub commit_latency: Histogram<u64>,
-    /// The same for each [`Path`].
-    #[deprecated = "use `Series::at_site`"]
-    pub commit_latency_by_path: [Histogram<u64>; Path::ALL.len()],
     /// The time from proposal to execution at the leader, in microseconds.
     pub execute_latency: Histogram<u64>,
     /// The number of instances in each executed component.
@@ -81,7 +77,6 @@ pub struct Counters {
     pub asked: BTreeMap<ReplicaSet, u64>,
 }
 
-#[expect(deprecated, reason = "the released field keeps its value")]
 impl Default for Counters {
     fn default() -> Self {
         let histogram =
@@ -110,7 +105,6 @@ impl Default for Counters {
             lost: 0,
             skipped: 0,
             commit_latency: histogram(),
-            commit_latency_by_path: Path::ALL.map(|_| histogram()),
             execute_latency: histogram(),
             component_size: histogram(),
             chain_depth: histogram(),
@@ -122,7 +116,6 @@ impl Default for Counters {
 
 impl Counters {
     /// Counts a step of the replica. `paused_at` is the latest time at which its clock stood still.
-    #[expect(deprecated, reason = "the released field keeps its value")]
     pub fn count(&mut self, step: &Step, paused_at: Option<Time>) {
         match &step.input {
             StepInput::Propose(commands) => {
@@ -151,9 +144,6 @@ impl Counters {
                 Effect::Reply(reply) => {
                     let latency = commit_sample(reply, step.now, paused_at);
                     add_latency(&mut self.commit_latency, latency);
-                    if let Some(path) = reply.path {
-                        add_latency(&mut self.commit_latency_by_path[path as usize], latency);
-                    }
                 }
                 Effect::Event(event) => {
                     let Some(size) = self.count_event(event, step.now, paused_at) else { continue };
@@ -230,7 +220,6 @@ impl Counters {
     }
 
     /// Adds another replica's counters.
-    #[expect(deprecated, reason = "the released field keeps its value")]
     pub fn add(&mut self, other: &Counters) {
         let add_all = |mine: &mut [u64], theirs: &[u64]| {
             mine.iter_mut().zip(theirs).for_each(|(mine, theirs)| *mine += theirs);
@@ -247,11 +236,6 @@ impl Counters {
             mine.add(theirs).expect("histograms with the same precision that can grow add up");
         };
         merge(&mut self.commit_latency, &other.commit_latency);
-        for (mine, theirs) in
-            self.commit_latency_by_path.iter_mut().zip(&other.commit_latency_by_path)
-        {
-            merge(mine, theirs);
-        }
         merge(&mut self.execute_latency, &other.execute_latency);
         merge(&mut self.component_size, &other.component_size);
         merge(&mut self.chain_depth, &other.chain_depth);
@@ -321,21 +305,6 @@ impl Counters {
     /// Returns the number of messages sent.
     pub fn sends_total(&self) -> u64 {
         self.sends.iter().sum()
-    }
-
-    /// Returns the number of messages received.
-    #[deprecated(note = "add up `receives`")]
-    pub fn receives_total(&self) -> u64 {
-        self.receives.iter().sum()
-    }
-
-    /// Returns the share of instances led here that were committed on the fast path, from 0 to 1.
-    /// None before the first commit.
-    #[expect(clippy::cast_precision_loss, reason = "a share is shown to a few digits")]
-    #[deprecated(note = "use `fasts` and `slows`")]
-    pub fn fast_share(&self) -> Option<f64> {
-        let all = self.fasts + self.slows;
-        (all > 0).then(|| self.fasts as f64 / all as f64)
     }
 
     /// Returns the counters as JSON with stable names. Latencies are in microseconds.

@@ -1,18 +1,12 @@
-//! The names and phrases of earlier releases. The program still accepts them, but does not offer them.
-
-use serde_json::Value;
+//! The names and phrases in stored files of the first release: scripts, key files, traces, recordings and lessons.
 
 /// The kind of thing that a name stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Named {
-    /// An option of the command line, without its dashes.
-    Flag,
     /// A command of the script language.
     ScriptCommand,
-    /// A command in key files and at the prompt.
+    /// A command in key files.
     KeyCommand,
-    /// A screen of the monitor.
-    Screen,
     /// An event of the trace.
     Event,
     /// A kind of message.
@@ -21,19 +15,14 @@ pub enum Named {
     Reason,
     /// A rule of recovery.
     Rule,
-    /// A field of the trace or of the metrics.
+    /// A field of the trace.
     Field,
-    /// A counter of `sim`.
-    Coverage,
     /// A part of a line that a lesson may quote.
     Phrase,
 }
 
 /// Each former name, with the present one.
 const RENAMED: &[(Named, &str, &str)] = &[
-    (Named::Flag, "keep", "retain"),
-    (Named::Flag, "keep-most", "max-lag"),
-    (Named::Flag, "quiet", "idle-timeout"),
     (Named::ScriptCommand, "recover", "restart"),
     (Named::KeyCommand, "crash-or-recover", "crash-or-restart"),
     (Named::KeyCommand, "double-more", "duplicate-more"),
@@ -45,8 +34,6 @@ const RENAMED: &[(Named, &str, &str)] = &[
     (Named::KeyCommand, "show-cockpit", "show-overview"),
     (Named::KeyCommand, "until-quiet", "step-all"),
     (Named::KeyCommand, "walk-on", "walk-forward"),
-    (Named::Screen, "cockpit", "overview"),
-    (Named::Screen, "log", "debug"),
     (Named::Event, "recover", "restart"),
     (Named::Event, "let-go", "truncate"),
     (Named::Event, "left-behind", "lagging"),
@@ -59,12 +46,6 @@ const RENAMED: &[(Named, &str, &str)] = &[
     (Named::Rule, "R4", "Q4"),
     (Named::Rule, "R5", "Q5"),
     (Named::Field, "let_go", "truncated"),
-    (Named::Coverage, "led_again", "proposed_again"),
-    (Named::Coverage, "left_behind", "lagging"),
-    (Named::Coverage, "let_go", "truncated"),
-    (Named::Coverage, "let_go_without_some", "truncated_despite_lag"),
-    (Named::Coverage, "longest_settling,_ms", "longest_settling_ms"),
-    (Named::Coverage, "messages_doubled", "messages_duplicated"),
     (Named::Phrase, "crashes, and keeps what is durable", "crashes and keeps its durable state"),
     (Named::Phrase, "comes back with what was durable", "restarts with its durable state"),
     (Named::Phrase, "] given up", "] lost"),
@@ -127,15 +108,6 @@ impl Named {
     pub fn present(self, name: &str) -> &str {
         let mut renamed = self.renamed();
         renamed.find(|(former, _)| former.eq_ignore_ascii_case(name)).map_or(name, |(_, now)| now)
-    }
-
-    /// Repeats the fields of a JSON object under their former names.
-    pub fn repeat_in(self, object: &mut Value) {
-        for (former, present) in self.renamed() {
-            if let Some(value) = object.get(present).cloned() {
-                object[former] = value;
-            }
-        }
     }
 }
 

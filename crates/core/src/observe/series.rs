@@ -3,12 +3,11 @@
 
 mod clients;
 mod marks;
-mod retired;
 mod tally;
 mod user_clock;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::{Range, RangeInclusive};
+use std::ops::Range;
 use std::time::Duration;
 
 use crate::observe::cluster_event::{Effect, Step, StepInput};
@@ -20,36 +19,15 @@ use crate::observe::series::user_clock::UserClock;
 use crate::observe::slow_motion::SlowMotion;
 use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::instance::Path;
 use epaxos_protocol::time::Time;
 
 pub use crate::observe::series::clients::LONG_WAIT;
 pub use crate::observe::series::marks::Mark;
-pub use crate::observe::series::retired::{MeanLatency, Second};
 pub use crate::observe::series::tally::{Stage, Tally};
 
 /// The values of the steps so far.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Series {
-    /// Each second of the [period](Self::period) in which a command was committed, executed or answered.
-    #[deprecated = "use `tally`"]
-    pub seconds: BTreeMap<u64, Second>,
-    /// The number of instances for each number of commands.
-    #[deprecated = "use `total`"]
-    pub batches: BTreeMap<u64, u64>,
-    /// The number of commands that their leaders have committed on the fast path.
-    #[deprecated = "use `total`"]
-    pub fast_commands: u64,
-    /// The same for the slow path.
-    #[deprecated = "use `total`"]
-    pub slow_commands: u64,
-    /// The number of commands without a commit latency, because the clocks stood still.
-    #[deprecated = "use `total`"]
-    pub untimed: u64,
-    /// For each [`Path`], the number of commands with each commit latency, in microseconds to three digits.
-    #[deprecated = "use `total`"]
-    pub commits: [BTreeMap<u64, u64>; Path::ALL.len()],
     clock: UserClock,
     /// The number of steps so far.
     steps: EntryId,
@@ -428,7 +406,6 @@ impl Series {
     fn add_event(&mut self, event: &Event, step: &Step) {
         match event {
             Event::Proposed { instance, commands, .. } => {
-                self.fill_batches(commands.len() as u64);
                 self.led[step.replica.index()] += commands.len() as u64;
                 self.open.insert(
                     *instance,
@@ -458,7 +435,6 @@ impl Series {
         let rounded =
             measured.and_then(|time| ((time.as_micros() + 500) / 1000 * 1000).try_into().ok());
         self.sites[leader.index()].add_commands(stage, count, rounded);
-        self.fill_retired(stage, count, latency.filter(|latency| *latency > 0));
     }
 
     /// Changes the tally of the latest step's second, and that of the whole run.
@@ -490,55 +466,12 @@ impl Series {
     }
 
     fn forget_old_seconds(&mut self) {
-        self.forget_retired();
         let first = self.last_second().saturating_sub(Self::SECONDS_KEPT);
-        forget_before(&mut self.tallies, first);
-    }
-}
-
-/// The released fields that the monitor does not read.
-#[expect(deprecated, reason = "they keep their values")]
-impl Series {
-    /// Returns the seconds of the last minute. They are those of the user, like the rate of a load.
-    #[deprecated = "use `present` or `last_second`"]
-    pub fn period(&self) -> RangeInclusive<u64> {
-        let last = self.present().as_secs().max(10);
-        last.saturating_sub(PERIOD)..=last
-    }
-
-    fn fill_batches(&mut self, commands: u64) {
-        *self.batches.entry(commands).or_default() += 1;
-    }
-
-    fn fill_retired(&mut self, stage: Stage, count: u64, latency: Option<u64>) {
-        [self.fast_commands, self.slow_commands, _] = self.total.commands;
-        let second = self.seconds.entry(self.clock.elapsed().as_secs()).or_default();
-        match (stage, latency) {
-            (Stage::Answer, _) => second.answers = second.answers.saturating_add(1),
-            (Stage::Execution, Some(latency)) => second.execute.add(latency, count),
-            (Stage::Commit(Some(path)), Some(latency)) => {
-                second.commit.add(latency, count);
-                *self.commits[path as usize].entry(latency).or_default() += count;
-            }
-            (Stage::Commit(_), _) => self.untimed += count,
-            (Stage::Execution, None) => {}
+        while let Some(old) = self.tallies.first_entry().filter(|entry| *entry.key() < first) {
+            old.remove();
         }
     }
-
-    fn forget_retired(&mut self) {
-        let first = *self.period().start();
-        forget_before(&mut self.seconds, first);
-    }
 }
-
-fn forget_before<T>(seconds: &mut BTreeMap<u64, T>, first: u64) {
-    while let Some(old) = seconds.first_entry().filter(|entry| *entry.key() < first) {
-        old.remove();
-    }
-}
-
-/// The length of [`Series::period`], in seconds.
-const PERIOD: u64 = 60;
 
 /// The most idle seconds at the end of the charts.
 const IDLE_MAX: u64 = 30;

@@ -35,12 +35,6 @@ impl SavedRun {
     /// The most steps in a run that a release up to 150a180c has saved. Later ones save every step.
     pub const STEPS_MAX: u64 = 20_000;
 
-    /// Returns whether a saved run would reach the last step of the cluster.
-    #[deprecated(note = "read `ended` of the main branch")]
-    pub fn is_complete(tree: &RunTree) -> bool {
-        tree.main().ended.is_none()
-    }
-
     /// Saves every step of a tree.
     pub fn new(tree: &RunTree, bookmarks: &Bookmarks) -> Result<Self, String> {
         tree.check_reproducible()?;

@@ -320,12 +320,6 @@ impl RunTree {
         forks
     }
 
-    /// Whether one of the [`forks`](Self::forks) of a branch is at this position.
-    #[deprecated(note = "use `RunTree::forks`")]
-    pub fn is_left_at(&self, id: BranchId, at: u64) -> bool {
-        self.branches.len() > 1 && self.forks(id).binary_search(&at).is_ok()
-    }
-
     /// Returns the ancestors of a branch, the run itself first, each with the position at which the
     /// next one forks from it.
     fn ancestors(&self, id: BranchId) -> Vec<(BranchId, u64)> {

@@ -11,7 +11,7 @@ pub const ANSWER_BYTES_MAX: usize = 2 << 20;
 pub static SCANS: Key = Key::new_static("\0sweeps");
 
 /// A key of the store. Cheap to clone, since many messages carry the same key. A key of up to 23
-/// bytes is stored inline, without an allocation. The type is part of the released interface.
+/// bytes is stored inline, without an allocation.
 pub type Key = SmolStr;
 
 /// A value of the store: any bytes. Cheap to clone. A value of up to 23 bytes is stored inline.

@@ -383,16 +383,6 @@ pub trait StateMachine {
     /// [`Outcome::Written`]. [`Transaction::apply_to`] and [`Listing::page`] help with the other operations.
     fn apply(&mut self, operation: &Operation) -> Outcome;
 
-    /// Applies several operations in order, and appends their outcomes to `outcomes`.
-    #[deprecated(note = "a replica calls `apply` for each operation")]
-    fn apply_all<'a>(
-        &mut self,
-        operations: impl ExactSizeIterator<Item = &'a Operation> + Clone,
-        outcomes: &mut Vec<Outcome>,
-    ) {
-        outcomes.extend(operations.map(|operation| self.apply(operation)));
-    }
-
     /// Announces a batch of operations on these keys. This must change no result; see
     /// [`KeyMap::prefetch`](crate::keys::KeyMap::prefetch).
     fn prefetch(&self, _keys: &[&Key]) {}

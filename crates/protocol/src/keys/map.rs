@@ -171,7 +171,6 @@ pub(super) fn hash(key: &(impl KeyText + ?Sized)) -> u64 {
 }
 
 #[cfg(test)]
-#[expect(deprecated, reason = "released items keep working")]
 mod tests {
     use std::collections::BTreeMap;
 
@@ -184,7 +183,6 @@ mod tests {
         Insert(u8, u32),
         Remove(u8),
         Retain(u32),
-        FindAll(Vec<u8>),
     }
 
     fn operation() -> impl Strategy<Value = MapOperation> {
@@ -192,7 +190,6 @@ mod tests {
             4 => (0..40_u8, 0..100_u32).prop_map(|(key, value)| MapOperation::Insert(key, value)),
             2 => (0..40_u8).prop_map(MapOperation::Remove),
             1 => (0..100_u32).prop_map(MapOperation::Retain),
-            1 => proptest::collection::vec(0..40_u8, 0..9).prop_map(MapOperation::FindAll),
         ]
     }
 
@@ -218,22 +215,6 @@ mod tests {
                     MapOperation::Retain(least) => {
                         map.retain(|value| *value >= least);
                         known.retain(|_, value| *value >= least);
-                    }
-                    MapOperation::FindAll(numbers) => {
-                        let keys: Vec<_> = numbers.into_iter().map(key).collect();
-                        let expected: Vec<_> =
-                            keys.iter().map(|key| known.get(key).copied()).collect();
-                        let lookups = map.find_all(keys.iter());
-                        // Insertions of the missing keys leave the found entries in place.
-                        let missing = keys.iter().zip(&lookups);
-                        for (key, _) in missing.filter(|(_, one)| one.found.is_none()) {
-                            let held = known.insert(key.clone(), 0);
-                            prop_assert_eq!(map.insert(key.clone(), 0), held);
-                        }
-                        let found: Vec<_> =
-                            lookups.iter().map(|one| one.found.map(|at| *map.at(at))).collect();
-                        map.recycle(lookups);
-                        prop_assert_eq!(found, expected);
                     }
                 }
                 prop_assert_eq!(map.len(), known.len());

@@ -50,16 +50,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         }
     }
 
-    /// Proposes a forced sweep, unless one of its sweeps is open. All replicas must be able to execute it.
-    #[doc(hidden)]
-    #[deprecated(note = "a node proposes its sweeps by itself")]
-    pub fn force_sweep(&mut self, now: Time) {
-        if self.can_sweep() {
-            self.sweep(now, Command::forced_sweep);
-        }
-    }
-
-    /// Like [`Node::force_sweep`], for a [compaction](Command::compaction).
+    /// Proposes a [compaction](Command::compaction), unless one of its sweeps is open.
     #[doc(hidden)]
     pub fn compact(&mut self, now: Time, generation: u64) {
         if self.can_sweep() {

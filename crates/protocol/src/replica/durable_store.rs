@@ -74,14 +74,8 @@ impl<M: StateMachine> DurableStore<M> {
         self.requests.begin_epoch(rules);
     }
 
-    /// Applies the commands of an instance, with the default thresholds.
-    #[deprecated(note = "use `DurableStore::execute_with`")]
-    pub fn execute(&mut self, payload: &Payload, rules: &Rules) {
-        self.execute_with(payload, rules, &Thresholds::default());
-    }
-
     /// Applies the commands of an instance.
-    pub fn execute_with(&mut self, payload: &Payload, rules: &Rules, thresholds: &Thresholds) {
+    pub fn execute(&mut self, payload: &Payload, rules: &Rules, thresholds: &Thresholds) {
         for command in payload.commands() {
             self.apply(command, rules, thresholds);
         }

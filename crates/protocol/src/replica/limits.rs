@@ -16,19 +16,6 @@ use crate::replica::{Output, Replica, require};
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
-/// How many slots beyond the committed prefix of a row a message may name. This is twice the number
-/// of commands that the others retain for a replica that is down
-/// ([`MAX_LAG`](crate::retention::MAX_LAG)). A replica that lacks more is lagging.
-pub const AHEAD_MAX: u64 = Threshold::SlotsAhead.default_value();
-
-/// The maximum memory for instances that are not executed, in bytes. At this limit a replica leads
-/// no new commands and records only the next slots of each row.
-pub const BACKLOG_BYTES_MAX: u64 = Threshold::BacklogBytes.default_value();
-
-/// The same limit for a lagging replica. It leaves enough room to catch up, if that is still
-/// possible.
-pub const LAGGING_BYTES_MAX: u64 = Threshold::LaggingBytes.default_value();
-
 /// The approximate size of an instance without its keys and values, in bytes. Includes the numbers
 /// of its keys, its timer and its vertex in the execution graph.
 const INSTANCE_BYTES: u64 = 768;
@@ -246,6 +233,10 @@ mod tests {
         Accept, Executed, Fetch, PreAccept, Recover, Truncated, Validate, Waiting,
     };
     use crate::replica::{Input, Options};
+
+    const AHEAD_MAX: u64 = Threshold::SlotsAhead.default_value();
+    const BACKLOG_BYTES_MAX: u64 = Threshold::BacklogBytes.default_value();
+    const LAGGING_BYTES_MAX: u64 = Threshold::LaggingBytes.default_value();
 
     const LEADER: ReplicaId = ReplicaId(1);
 

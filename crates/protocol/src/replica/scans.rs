@@ -69,12 +69,6 @@ impl Replica<Store> {
         self.store.requests.remembered().generation()
     }
 
-    /// Returns how many of these bytes two forced sweeps would free. Reads all records.
-    #[deprecated(note = "a node proposes its sweeps by itself")]
-    pub fn sweepable_bytes(&self) -> u64 {
-        self.store.requests.remembered().sweepable(|key| self.machine().get(key).is_some())
-    }
-
     /// Returns a number up to `limit` under which the client of a write could send it as a new one.
     pub fn next_number(&self, command: &Command, limit: u64) -> Option<u64> {
         self.store.requests.remembered().next_number(command, limit)

@@ -86,7 +86,7 @@ impl<M: StateMachine + Default> StoredState<M> {
             let instance = instance.ok_or(JournalError::Unknown(id))?;
             instance.phase = Phase::Executed;
             let payload = instance.payload.as_ref().ok_or(JournalError::Unknown(id))?;
-            store.execute_with(payload, options.rules, &options.thresholds);
+            store.execute(payload, options.rules, &options.thresholds);
         }
         if let Some(progress) = entry.progress {
             let before = durable.truncated;

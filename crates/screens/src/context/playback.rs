@@ -5,8 +5,6 @@ use std::time::Duration;
 use crate::context::showing::Showing;
 use crate::shell::rates::{DEFAULT_RATE, RATES, RateChange};
 
-pub use crate::shell::rates::rates;
-
 /// The playback: automatic steps at a fixed rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Playback {

@@ -9,12 +9,12 @@ use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::key_route::KeyHolder;
 use crate::context::{MonitorSettings, Severity};
+use crate::ids::Screen;
 use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use crate::keys::KeyPress;
 use crate::overlay::Overlay;
 use crate::panes::lesson::active::ActiveLesson;
 use crate::prompt::editing::Edit;
-use crate::screens::layout::Screen;
 
 pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {

@@ -15,6 +15,7 @@ use crate::command::UiCommand;
 use crate::input::KeyCode;
 use crate::keys::table::char;
 use crate::keys::{Binding, KeyBindings, KeyContext, KeyPress};
+use epaxos_core::observe::former_names::Named;
 
 /// An error in a key file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -101,7 +102,7 @@ fn parse_line(
         let example = "normal n,x step";
         return Err(format!("a line needs a context, keys and a command, such as: {example}"));
     };
-    let command = UiCommand::parse(command)
+    let command = UiCommand::parse(Named::KeyCommand.present(command))
         .ok_or_else(|| format!("unknown command '{command}'; --print-keys lists all"))?;
     let keys = match keys {
         "none" => Vec::new(),

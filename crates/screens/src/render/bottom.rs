@@ -19,10 +19,6 @@ use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use crate::render::narration;
 use crate::text;
 
-pub use crate::render::hint_at;
-pub use crate::render::hints::render_hints;
-pub use crate::render::prompt_row::render;
-
 /// Draws the last message at the end of an area, and the narration above it.
 pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let cx = &app.context;

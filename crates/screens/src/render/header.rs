@@ -13,9 +13,9 @@ use crate::context::{Context, ShownCluster, reach};
 use crate::draw::situation::spaced;
 use crate::draw::{clock, members, offers, welcome};
 use crate::glyphs;
+use crate::ids::Screen;
 use crate::offer::Offer;
 use crate::prose::{Block, BlockKind, Piece};
-use crate::screens::layout::Screen;
 use crate::text;
 use crate::text::listed;
 use epaxos_core::observe::count::counted;
@@ -536,18 +536,4 @@ fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
         }
     }
     tabs
-}
-
-/// Returns the screen whose tab is at a column.
-#[deprecated(note = "the tabs are among the offers of `render`")]
-pub fn tab_at(shown: Screen, x: u16, area: Rect, cx: &Context) -> Option<Screen> {
-    let mut start = usize::from(area.x) + 1;
-    for (screen, tab) in tabs(shown, area, cx) {
-        let end = start + text::width(&tab);
-        if (start..end).contains(&usize::from(x)) {
-            return Some(screen);
-        }
-        start = end + 1;
-    }
-    None
 }

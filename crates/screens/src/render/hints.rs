@@ -10,11 +10,11 @@ use crate::command::UiCommand;
 use crate::context::WayBack;
 use crate::context::key_route::{END_OF_INPUT, KeyRoute};
 use crate::draw::offers;
+use crate::ids::PaneId;
 use crate::keys::{Binding, KeyContext};
 use crate::offer::{Offer, OfferAction};
 use crate::render::actions;
 use crate::render::player::Control;
-use crate::screens::layout::PaneId;
 
 /// Draws the available keys, as many as fit.
 pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {

@@ -14,7 +14,7 @@ use crate::pane::{Placement, ShownElsewhere};
 use crate::screens::layout::lesson::{LessonNeeds, lesson_panes};
 use crate::screens::layout::request::Panes;
 
-pub use crate::ids::{PaneId, Screen};
+use crate::ids::{PaneId, Screen};
 pub use crate::screens::layout::request::LayoutRequest;
 
 /// The areas of the screen. A part that is not visible has an empty area.
@@ -41,13 +41,6 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Computes the layout of `area`.
-    #[deprecated(note = "use `Screens::layout_of`")]
-    pub fn of(area: Rect, request: LayoutRequest) -> Self {
-        let narration = if request.presenting { narration_rows(area, request.screen) } else { 0 };
-        Self::with_needs(area, request, LessonNeeds::NONE, Words { narration, message: 1 })
-    }
-
     /// Computes the layout of `area`, for the displayed step of a lesson, and for the words below the panes.
     pub(super) fn with_needs(
         area: Rect,

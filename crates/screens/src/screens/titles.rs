@@ -8,7 +8,7 @@ use crate::area::{split, take_bottom};
 use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::offers;
-use crate::screens::layout::{PaneId, Screen};
+use crate::ids::{PaneId, Screen};
 use crate::screens::{BoxedPane, Screens};
 
 impl Screens {

@@ -6,14 +6,16 @@ use crate::shell::table::TOPICS;
 use epaxos_core::observe::former_names::Named;
 
 impl Row {
+    /// Returns all rows, in the order of the help.
     pub fn all() -> impl Iterator<Item = &'static Row> {
         TOPICS.iter().flat_map(|topic| topic.rows)
     }
 
-    /// Returns the row with this name, alias, former name or name of a key, in capital or small letters.
+    /// Returns the row with this name, alias or name of a key, in capital or small letters.
     pub fn named(name: &str) -> Option<&'static Row> {
         let name = name.to_ascii_lowercase();
-        let name = Named::Screen.present(Named::ScriptCommand.present(&name));
+        // A stored script may be piped or pasted.
+        let name = Named::ScriptCommand.present(&name);
         let has_name = |row: &&Row| row.names().any(|own| own.eq_ignore_ascii_case(name));
         Self::all().find(has_name).or_else(|| UiCommand::parse(name).map(Self::of_key))
     }
@@ -37,7 +39,6 @@ impl UiCommand {
 
     /// Returns the command with this name.
     pub fn parse(name: &str) -> Option<Self> {
-        let name = Named::KeyCommand.present(name);
         keys().find(|(_, own)| *own == name).map(|(command, _)| command)
     }
 }

@@ -160,3 +160,6 @@ fn unknown<T: AsRef<str>>(what: &str, name: &str, names: &[T]) -> ArgumentError 
         name => format!("unknown {what} \"{name}\"; use {names}"),
     })
 }
+
+#[cfg(test)]
+mod tests;

@@ -13,15 +13,15 @@ use epaxos_core::script::grammar::ScriptCommand;
 /// A command.
 pub struct Row {
     /// The name, with the arguments and the description if the row has its own.
-    pub usage: CommandUsage,
-    pub aliases: &'static [&'static str],
+    pub(crate) usage: CommandUsage,
+    pub(crate) aliases: &'static [&'static str],
     /// The command of the key that does the same as the name alone, and its name in key files.
-    pub key: Option<(UiCommand, &'static str)>,
-    pub syntax: Syntax,
+    pub(crate) key: Option<(UiCommand, &'static str)>,
+    pub(crate) syntax: Syntax,
     example: Option<&'static str>,
-    pub completer: Completer,
-    pub needs: Needs,
-    pub when: When,
+    pub(crate) completer: Completer,
+    pub(crate) needs: Needs,
+    pub(crate) when: When,
 }
 
 /// How a line becomes an action.
@@ -126,27 +126,28 @@ impl Row {
         Self { when, ..self }
     }
 
+    /// Returns the name of the command.
     pub fn name(&self) -> &'static str {
         self.usage.name
     }
 
     /// Returns the name, and then the aliases.
-    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
         std::iter::once(self.name()).chain(self.aliases.iter().copied())
     }
 
     /// Returns the aliases, and the name in key files if that is another one.
-    pub fn other_names(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn other_names(&self) -> impl Iterator<Item = &'static str> {
         let of_key = self.key.map(|(_, name)| name).filter(|name| *name != self.name());
         self.aliases.iter().copied().chain(of_key)
     }
 
-    pub fn key_command(&self) -> Option<UiCommand> {
+    pub(crate) fn key_command(&self) -> Option<UiCommand> {
         self.key.map(|(command, _)| command)
     }
 
     /// Returns the action, if the row shows a screen or a pane.
-    pub fn view(&self) -> Option<Action> {
+    pub(crate) fn view(&self) -> Option<Action> {
         match (self.key_command(), self.syntax) {
             (Some(show @ UiCommand::Show(_)), _) => Some(Action::Key(show)),
             (_, Syntax::Bare(action)) => {
@@ -157,10 +158,11 @@ impl Row {
     }
 
     /// Returns the arguments and the description, unless they are those of a script command or a key.
-    pub fn own_usage(&self) -> Option<&CommandUsage> {
+    pub(crate) fn own_usage(&self) -> Option<&CommandUsage> {
         Some(&self.usage).filter(|usage| !usage.about.is_empty())
     }
 
+    /// Returns the arguments, as the help lists them.
     pub fn arguments(&self) -> &'static str {
         self.usage.arguments
     }
@@ -176,11 +178,11 @@ impl Row {
     }
 
     /// Whether the row only gives a name to a key.
-    pub fn is_only_key(&self) -> bool {
+    pub(crate) fn is_only_key(&self) -> bool {
         self.own_usage().is_none() && !self.is_script()
     }
 
-    pub fn description(&self, keys: &KeyBindings) -> &'static str {
+    pub(crate) fn description(&self, keys: &KeyBindings) -> &'static str {
         let own = self.own_usage().map(|usage| usage.about);
         let of_key = || self.key_command().map(|command| keys.about(command));
         own.or_else(|| self.script_description()).or_else(of_key).unwrap_or_default()

@@ -3,8 +3,6 @@
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::what_if::StepChange;
 
-pub use crate::retired::parsers::{USAGES, parse_timeline_command as parse};
-
 /// A command for time travel or branches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TimelineCommand {
@@ -36,8 +34,6 @@ pub enum TimelineCommand {
     Token,
     /// Copy a link to the displayed position.
     Share,
-    /// Run until a condition is true.
-    Until(String),
     /// Bookmark this step, with this name or a default one.
     Bookmark(Option<String>),
 }

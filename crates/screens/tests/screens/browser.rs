@@ -2,7 +2,7 @@
 
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::timeline::link::Link;
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, UiEffect, key_bindings, picture};
 
 use super::user::User;

@@ -4,8 +4,8 @@ use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::command::UiCommand;
 use epaxos_screens::effect::UiEffect;
+use epaxos_screens::ids::{PaneId, Screen};
 use epaxos_screens::render::offers;
-use epaxos_screens::screens::layout::{PaneId, Screen};
 use fastrand::Rng;
 
 use crate::size::sample;

@@ -12,9 +12,9 @@ use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::time::Time;
 use epaxos_screens::context::checks::PropertyStatus;
+use epaxos_screens::ids::PaneId;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::screens::layout::Screen;
 
 use crate::mutations;
 use crate::scripted_cluster::ScriptedCluster;

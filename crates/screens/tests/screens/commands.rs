@@ -5,14 +5,14 @@ use epaxos_screens::app::Mode;
 use epaxos_screens::command::UiCommand;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::exporting::{Export, ExportFormat};
+use epaxos_screens::ids::PaneId;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::keys::KeyContext;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::screens::layout::Screen;
 use epaxos_screens::theme::Theme;
 
 use proptest::prelude::*;

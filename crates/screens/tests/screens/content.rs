@@ -4,10 +4,10 @@ use epaxos_screens::app::App;
 use epaxos_screens::area::inner;
 use epaxos_screens::area::window;
 use epaxos_screens::command::UiCommand;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::keys::KeyContext;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::overlay::palette::MARK;
-use epaxos_screens::screens::layout::PaneId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

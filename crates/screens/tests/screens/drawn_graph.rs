@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use epaxos_protocol::id::InstanceId;
 use epaxos_screens::area::inner;
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;

@@ -8,7 +8,7 @@ use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 use epaxos_screens::area::inner;
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 
 use crate::LARGE;
 use crate::claims::advance;

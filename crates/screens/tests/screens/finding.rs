@@ -1,7 +1,7 @@
 //! Schedule searches, `until`, and background jobs. None of them blocks or interrupts the user.
 
 use epaxos_protocol::message::MessageKind;
-use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::ids::Screen;
 
 use crate::checks::before_lost_choice;
 use crate::scripted_cluster::ScriptedCluster;

@@ -1,8 +1,8 @@
 //! Views follow new steps, unless the user holds them. `now` and actions on the cluster release them.
 
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::ids::PaneId;
+use epaxos_screens::ids::Screen;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::times::{LARGE, command};
@@ -94,23 +94,4 @@ fn the_target_of_a_link_stays_until_the_user_acts() {
     assert_eq!(user.panes().space_time.rows.entry(user.view()).map(|entry| entry.id), target);
     command(&mut user, "put z 2 @R3");
     assert_eq!(at_the_end(&user), [true; 2]);
-}
-
-#[test]
-#[expect(deprecated, reason = "released programs call it")]
-fn follow_again_ends_only_a_hold_of_the_program() {
-    for is_scrolled in [false, true] {
-        let mut user = at_breakpoint();
-        let view = &user.app.context.view;
-        let panes = &mut user.app.screens.panes;
-        if is_scrolled {
-            panes.trace.list.select(view, 0);
-            panes.space_time.rows.select(0);
-            user.app.context.selection.select(InstanceId::new(ReplicaId(0), 0));
-        }
-        panes.trace.list.follow_again();
-        panes.space_time.rows.follow_again();
-        user.app.context.selection.follow_again();
-        assert_eq!(follows(&user), [!is_scrolled; 3]);
-    }
 }

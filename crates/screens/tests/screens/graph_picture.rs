@@ -2,9 +2,9 @@
 
 use crate::drawn_graph::DrawnGraph;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::screens::layout::PaneId;
 use epaxos_screens::theme::Theme;
 use ratatui::layout::Rect;
 

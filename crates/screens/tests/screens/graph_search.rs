@@ -6,7 +6,7 @@ use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 use epaxos_screens::area::inner;
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
 use crate::random_run::RandomRun;

@@ -2,8 +2,8 @@
 
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::app::Mode;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::PaneId;
 use epaxos_screens::theme::Theme;
 
 use crate::viewer::Viewer;

@@ -1,11 +1,9 @@
 //! What a newcomer finds: the first screen, the palette and `help`.
 
 use crate::shell::go;
-use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_screens::app::Mode;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
-use epaxos_screens::prompt_command;
-use epaxos_screens::screens::layout::Screen;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
@@ -135,9 +133,7 @@ fn help_fits_one_screen_and_its_topics_name_each_command_once() {
         topics.map(|topic| output(&format!("help {topic}")).0).collect::<Vec<_>>().join("\n");
     assert!(listed.lines().any(|line| line.starts_with("pause") && line.ends_with("[Space]")));
     assert!(listed.contains("[b in faults]"), "{listed}");
-    let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
-    let names: Vec<_> =
-        script.chain(prompt_command::names().into_iter().map(str::to_owned)).collect();
+    let names = crate::shell::names();
     let name_of = |line: &str| {
         let fitting = names.iter().filter(|name| line.starts_with(&format!("{name} ")));
         fitting.max_by_key(|name| name.len()).filter(|_| !line.starts_with("help NAME"))

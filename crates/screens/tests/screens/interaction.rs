@@ -5,11 +5,11 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::app::Mode;
 use epaxos_screens::command::UiCommand;
 use epaxos_screens::effect::UiEffect;
+use epaxos_screens::ids::PaneId;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::panes::messages::deliverables::Deliverable;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::screens::layout::Screen;
 use proptest::prelude::*;
 
 use crate::picture;

@@ -1,7 +1,7 @@
 //! Key bindings on keyboards with other scripts.
 
 use epaxos_screens::effect::UiEffect;
-use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::ids::Screen;
 
 use crate::user::User;
 

@@ -39,7 +39,6 @@ mod metrics;
 #[allow(dead_code, reason = "the screens need one mutation")]
 #[path = "../../../../tests/support/mutations.rs"]
 mod mutations;
-mod neighbourhood;
 mod offers;
 mod outline;
 mod overview;
@@ -83,7 +82,7 @@ mod words;
 
 use std::time::Duration;
 
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::theme::Theme;
 use scripted_cluster::ScriptedCluster;
 use user::User;

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use epaxos_core::observe::cluster_event::Effect;
+use epaxos_core::observe::series::Stage;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 
 use crate::dashboard::assert_shows;
 use crate::random_run::RandomRun;
@@ -37,13 +38,13 @@ fn commands_that_were_open_during_a_pause_are_left_out_everywhere() {
 }
 
 #[test]
-#[expect(deprecated, reason = "the released field keeps its value")]
 fn a_read_that_was_committed_during_a_pause_has_no_latency() {
     let mut cluster = ScriptedCluster::slow(Duration::from_millis(1));
     cluster.run(&["hold kind=Commit", "put x 1 @R1", "sleep 10ms", "get x @R2", "sleep 1ms"]);
     cluster.run(&["pause", "run", "sleep 20ms", "release", "sleep 10ms"]);
     assert_eq!(cluster.view().total().commit_latency.len(), 1);
-    assert_eq!(cluster.view().series.untimed, 1);
+    let total = cluster.view().series.total();
+    assert_eq!(total.committed() - total.timed(Stage::Commit(None)), 1);
 }
 
 /// What the steps of a run say.

@@ -9,10 +9,10 @@ use epaxos_screens::command::UiCommand;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::context::faults::is_faulty;
 use epaxos_screens::effect::UiEffect;
+use epaxos_screens::ids::{PaneId, Screen};
 use epaxos_screens::offer::{Offer, OfferAction};
 use epaxos_screens::render::offers;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::{PaneId, Screen};
 
 use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use epaxos_screens::area::inner;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::PaneId;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::size::sample;

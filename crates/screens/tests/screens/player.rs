@@ -5,9 +5,9 @@ use epaxos_core::observe::replay_step::ReplayStep;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_screens::app::Mode;
 use epaxos_screens::command::UiCommand;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::render::offers;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::screens::layout::PaneId;
 use fastrand::Rng;
 
 use crate::shell::{person, somewhere};

@@ -3,8 +3,8 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::ShownCluster;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
-use epaxos_screens::screens::layout::Screen;
 use epaxos_screens::{ScreenEvent, UiEffect};
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use epaxos_screens::area::inner;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::overlay::Overlay;
-use epaxos_screens::screens::layout::PaneId;
 use ratatui::layout::Rect;
 
 use crate::SIZES;

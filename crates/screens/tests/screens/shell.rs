@@ -2,13 +2,12 @@
 
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
-use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_screens::app::Mode;
 use epaxos_screens::completion::{KnownNames, candidates};
 use epaxos_screens::context::Severity;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::overlay::Overlay;
-use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::{ScreenEvent, key_bindings, prompt_command};
+use epaxos_screens::{Row, ScreenEvent};
 use fastrand::Rng;
 
 use crate::SMALL;
@@ -104,11 +103,8 @@ pub const FIVE: &str =
 
 /// Returns the names of all rows.
 pub fn names() -> Vec<String> {
-    let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
-    let mut names: Vec<_> =
-        script.chain(prompt_command::names().into_iter().map(str::to_owned)).collect();
+    let mut names: Vec<_> = Row::all().map(|row| row.name().to_owned()).collect();
     names.sort();
-    names.dedup();
     names
 }
 
@@ -124,9 +120,7 @@ pub fn example(name: &str) -> (String, &'static str) {
 }
 
 pub fn example_in_help(name: &str) -> Option<String> {
-    let help = prompt_command::explain(name, &key_bindings()).unwrap_or_default();
-    let own = help.iter().find_map(|line| line.strip_prefix("For example: "));
-    own.or(ScriptCommand::example(name)).map(str::to_owned)
+    Row::named(name)?.example().map(str::to_owned)
 }
 
 /// Returns a person at the prompt, whose keys take time.

@@ -5,7 +5,7 @@ use epaxos_core::script::file::Script;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation;
 use epaxos_screens::area::SizeClass;
-use epaxos_screens::screens::layout::{PaneId, Screen};
+use epaxos_screens::ids::{PaneId, Screen};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

@@ -1,6 +1,7 @@
 //! The one speed on the screen, the clocks of the charts, and the pause of the demo.
 
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_core::observe::series::Stage;
+use epaxos_screens::ids::PaneId;
 
 use crate::dashboard::{Dashboard, assert_shows};
 use crate::stage::card;
@@ -38,14 +39,13 @@ fn the_keys_change_the_speed_that_the_header_shows() {
 }
 
 #[test]
-#[expect(deprecated, reason = "the released field keeps its values")]
 fn the_charts_show_what_the_slow_path_costs() {
     let mut viewer = Viewer::new(5, (150, 60), &["slow", "load 3/s conflict=80", "screen metrics"]);
     viewer.watch(20);
     assert_shows(&viewer.user, &["last 10s: ", "commit p50 fast 800ms slow 1.6s"]);
-    let seconds = &viewer.user.view().series.seconds;
-    let answers: u32 = seconds.values().map(|it| it.answers).sum();
-    assert!((40..80).contains(&answers) && seconds.keys().next_back() >= Some(&18), "{seconds:?}");
+    let series = &viewer.user.view().series;
+    let answers = series.total().reached(Stage::Answer);
+    assert!((40..80).contains(&answers) && series.last_second() >= 18, "{answers}");
     let [_, top] = Dashboard::of(&viewer.user).commands.ends().unwrap();
     assert!(top < 10.0, "{}", viewer.user.text());
     viewer.enter("next-pane");
@@ -106,10 +106,9 @@ fn long_the_demo_shows_the_cluster_and_a_story_at_every_size() {
 }
 
 #[test]
-#[expect(deprecated, reason = "the released items keep their values")]
 fn the_time_axis_ends_at_the_present_whatever_the_speed_was() {
     let mut viewer = Viewer::new(5, (150, 60), &["put x 1", "screen metrics"]);
-    let end = |viewer: &Viewer| *viewer.user.view().series.period().end();
+    let end = |viewer: &Viewer| viewer.user.view().series.present().as_secs();
     viewer.watch(22);
     viewer.enter("slow");
     viewer.enter("load 3/s");
@@ -123,7 +122,6 @@ fn the_time_axis_ends_at_the_present_whatever_the_speed_was() {
     assert!((51..=52).contains(&end(&viewer)), "while idle: {}", end(&viewer));
     viewer.watch_for(&format!(" {}s ", end(&viewer)), 0);
     viewer.watch(50);
-    assert!(viewer.user.view().series.seconds.is_empty());
     assert_shows(&viewer.user, &["last 10s: 0 answers/s", "s idle"]);
 }
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::PaneId;
 use epaxos_screens::theme::Theme;
 use ratatui::buffer::Buffer;
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use epaxos_core::control::pending_input::PendingInput;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::Screen;
 use ratatui::style::Modifier;
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -6,7 +6,7 @@ use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::{Path, Phase};
 use epaxos_screens::area::inner;
 use epaxos_screens::context::Severity;
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 
 use crate::picture;
 use crate::size::{sample, scaled};

@@ -5,9 +5,9 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::picture;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::Screen;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;

@@ -6,8 +6,8 @@ use epaxos_core::timeline::branch_format::known;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::MonitorSettings;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::screens::layout::Screen;
 use epaxos_screens::theme::Theme;
 use proptest::prelude::*;
 

@@ -3,9 +3,9 @@
 use epaxos_protocol::instance::Phase;
 use epaxos_screens::area::inner;
 use epaxos_screens::context::Severity;
+use epaxos_screens::ids::PaneId;
 use epaxos_screens::offer::{Offer, OfferAction};
 use epaxos_screens::render::offers;
-use epaxos_screens::screens::layout::PaneId;
 
 use crate::size::sample;
 use crate::viewer::Viewer;

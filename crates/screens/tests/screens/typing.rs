@@ -6,8 +6,8 @@ use crossterm::event::{KeyCode, KeyEvent};
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::layout::Screen;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;

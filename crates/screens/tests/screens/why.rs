@@ -1,9 +1,9 @@
 //! Why-questions: answers, their clauses, and the links of the clauses.
 
 use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_screens::ids::PaneId;
+use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
-use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::screens::layout::Screen;
 
 use crate::graph;
 use crate::scripted_cluster::ScriptedCluster;

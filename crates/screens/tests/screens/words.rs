@@ -1,8 +1,8 @@
 //! The next steps that the screen keeps in sight, and words that lead to their thing.
 
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_screens::screens::layout::{PaneId, Screen};
-use epaxos_screens::{glossary, prompt_command};
+use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::{Row, glossary};
 
 use crate::size::sample;
 use crate::times::command;
@@ -49,7 +49,7 @@ fn the_title_of_each_pane_leads_to_it() {
 #[test]
 fn each_term_of_the_protocol_is_explained_with_help_and_without() {
     let is_command = |word: &str| {
-        ScriptCommand::explain(word).is_some() || prompt_command::names().contains(&word)
+        ScriptCommand::explain(word).is_some() || Row::all().any(|row| row.name() == word)
     };
     for term in
         sample(glossary::terms().filter(|it| it.panes().next().is_none() || it.term == "deps"))

@@ -53,8 +53,6 @@ use epaxos_protocol::time::Time;
 
 pub use self::peers::MembershipStatus;
 
-const LOG_TARGET: &str = "epaxos_tui::net::handshake::admission";
-
 /// A callback that receives a message for each rejection, and for the end of a rejection.
 #[derive(Clone)]
 pub struct RejectionReporter(Arc<dyn Fn(&str) + Send + Sync>);
@@ -69,7 +67,7 @@ impl RejectionReporter {
 
 impl Default for RejectionReporter {
     fn default() -> Self {
-        Self::new(|message| warn!(target: LOG_TARGET, "{message}"))
+        Self::new(|message| warn!("{message}"))
     }
 }
 
@@ -270,7 +268,7 @@ impl PeerAdmission {
         for effect in peers.effects.drain(..) {
             match effect {
                 Effect::Report(sentence) => self.announce(&sentence),
-                Effect::Warn(sentence) => warn!(target: LOG_TARGET, "{sentence}"),
+                Effect::Warn(sentence) => warn!("{sentence}"),
                 Effect::StorePeers(known) => (self.0.record.0)(known),
                 Effect::StoreStarts(starts) => {
                     self.0.stored.get().inspect(|stored| (stored.record)(starts));

@@ -105,15 +105,6 @@ impl NamedClient {
         Self { tells_deadline: true, ..self }
     }
 
-    /// Sets the number of the next request. Replicas take a request for a repetition if an earlier one
-    /// had the same identity and number. A new client whose identity may have been used before therefore
-    /// starts above all earlier numbers, for example with the current time in microseconds.
-    #[must_use]
-    #[deprecated(note = "use `NamedClient::propose_as` to choose a number")]
-    pub fn numbering_from(self, number: u64) -> Self {
-        Self { next: Arc::new(AtomicU64::new(number)), ..self }
-    }
-
     /// Proposes an operation under the next number. If the connection fails, proposes it again
     /// under the same number, until an answer arrives or the time limit ends.
     pub async fn propose(&self, operation: Operation) -> Result<Outcome, ClientError> {

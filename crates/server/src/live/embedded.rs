@@ -27,9 +27,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
 
-use crate::replica::options::{check_address, listen};
-
-pub use crate::replica::options::{ClusterOptions, StartError};
+use crate::replica::options::{ClusterOptions, StartError, check_address, listen};
 
 /// A running cluster.
 #[derive(Debug)]
@@ -130,13 +128,6 @@ impl EmbeddedCluster {
     /// Returns how often the clients of a replica reached its limits.
     pub fn usage(&self, replica: ReplicaId) -> Usage {
         self.replicas[&replica].bounds.usage()
-    }
-
-    /// Returns the number of messages of a replica that were discarded before they reached their
-    /// receiver.
-    #[deprecated(note = "the events of the cluster report each lost message")]
-    pub fn lost(&self, replica: ReplicaId) -> u64 {
-        self.replicas[&replica].lost.load(Ordering::Relaxed)
     }
 
     /// Returns the signal that stops all replicas at a breakpoint.

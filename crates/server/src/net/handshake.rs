@@ -51,9 +51,6 @@ pub const ENDPOINTS_MAX: usize = 4 << 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct LogIncarnation(pub u128);
 
-/// The released name.
-pub use self::LogIncarnation as Incarnation;
-
 impl LogIncarnation {
     /// Returns the number that a replica of this incarnation assigns to its first anonymous
     /// request. The numbers of two incarnations must differ; otherwise an answer could go to the

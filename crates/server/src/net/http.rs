@@ -15,8 +15,6 @@ use tracing::{debug, warn};
 
 use crate::world::{self, Listener};
 
-const LOG_TARGET: &str = "epaxos_tui::net::http";
-
 /// A page of the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpPage {
@@ -40,7 +38,7 @@ pub async fn serve_http(listener: impl Into<Box<dyn Listener>>, pages: HttpPages
         let stream = match listener.accept().await {
             Ok(stream) => stream,
             Err(error) => {
-                warn!(target: LOG_TARGET, "cannot accept an HTTP connection: {error}");
+                warn!("cannot accept an HTTP connection: {error}");
                 tokio::time::sleep(ACCEPT_DELAY).await;
                 continue;
             }
@@ -54,8 +52,8 @@ pub async fn serve_http(listener: impl Into<Box<dyn Listener>>, pages: HttpPages
         world::spawn(async move {
             match tokio::time::timeout(CONNECTION_TIMEOUT, connection).await {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) => debug!(target: LOG_TARGET, "an HTTP connection failed: {error}"),
-                Err(_) => debug!(target: LOG_TARGET, "closed a slow HTTP connection"),
+                Ok(Err(error)) => debug!("an HTTP connection failed: {error}"),
+                Err(_) => debug!("closed a slow HTTP connection"),
             }
             drop(permit);
         });

@@ -50,8 +50,6 @@ use epaxos_protocol::message::Envelope;
 
 pub(crate) use self::in_transit::TRACKED_BYTES;
 
-const LOG_TARGET: &str = "epaxos_tui::net::link";
-
 /// The sending end of a link.
 #[derive(Debug)]
 pub struct PeerLink {
@@ -129,7 +127,6 @@ impl PeerLink {
             is_open,
             ended: link.ended.clone(),
             contact: None,
-            always_full: false,
         };
         Some((link, writer))
     }
@@ -230,8 +227,6 @@ pub struct LinkWriter {
     ended: Arc<AtomicU64>,
     /// `None` if the link does not probe its peer.
     contact: Option<Contact>,
-    /// Whether messages always contain their commands, and never refer to earlier ones.
-    always_full: bool,
 }
 
 /// The messages of a call of `Dispatch`. The transport takes them from the queue when it has room.
@@ -301,14 +296,6 @@ impl Stream for Outgoing {
 }
 
 impl LinkWriter {
-    /// Makes every message contain its commands, for peers that may not support references to
-    /// earlier commands.
-    #[must_use]
-    #[deprecated(note = "a link decides by the features of its peer")]
-    pub fn without_dictionary(self) -> Self {
-        Self { always_full: true, ..self }
-    }
-
     /// Makes the link use TLS, if there are credentials.
     #[must_use]
     pub fn with_tls(self, credentials: Option<&Credentials>) -> Self {
@@ -339,9 +326,9 @@ impl LinkWriter {
             match opened {
                 Ok(stream) => {
                     if std::mem::take(&mut is_lost) {
-                        info!(target: LOG_TARGET, "the link from {from} to {to} is up again");
+                        info!("the link from {from} to {to} is up again");
                     } else {
-                        debug!(target: LOG_TARGET, "the link from {from} to {to} is up");
+                        debug!("the link from {from} to {to} is up");
                     }
                     self.is_open.store(true, Ordering::Relaxed);
                     reasons.clear();
@@ -360,7 +347,7 @@ impl LinkWriter {
                     }
                     // Only later messages show that the peer still runs.
                     self.contact.iter().for_each(|contact| _ = contact.take_heard());
-                    warn!(target: LOG_TARGET, "the link from {from} to {to} is down: {why}");
+                    warn!("the link from {from} to {to} is down: {why}");
                     is_lost = true;
                     if up.elapsed() > BACKOFF_MAX {
                         backoff = BACKOFF_MIN;
@@ -370,7 +357,7 @@ impl LinkWriter {
                 Err(OpenError::Other(error))
                     if reasons.contains(&error) || reasons.len() >= REASONS_MAX => {}
                 Err(OpenError::Rejected(error) | OpenError::Other(error)) => {
-                    warn!(target: LOG_TARGET, "{from} cannot reach {to}: {error}");
+                    warn!("{from} cannot reach {to}: {error}");
                     reasons.push(error);
                     is_lost = true;
                 }
@@ -422,7 +409,7 @@ impl LinkWriter {
             .connect(&abort)
             .await
             .map_err(|error| OpenError::Other(root_cause(&error)))?;
-        let dictionary = DictionaryEncoder::new(self.always_full);
+        let dictionary = DictionaryEncoder::default();
         let mut request = Request::new(Outgoing {
             queue: self.queued.0.clone(),
             taken: QueuedMessages::new(),

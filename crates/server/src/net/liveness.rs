@@ -187,13 +187,6 @@ async fn sleep_after_any<T>(
     tokio::time::sleep(limit).await;
 }
 
-/// Makes the operating system close future connections to `listener` whose remote end is dead. They
-/// inherit the setting.
-#[deprecated(note = "the server sets this for each connection")]
-pub fn enable_keep_alive(listener: &tokio::net::TcpListener, distance: Distance) -> io::Result<()> {
-    if distance == Distance::SameProcess { Ok(()) } else { watch(&SockRef::from(listener)) }
-}
-
 /// A listener whose connections close if their remote end is dead. It sets this on each one, since a
 /// peer may have connected while the process was still loading its data.
 pub(super) struct WatchedListener(pub tokio::net::TcpListener);

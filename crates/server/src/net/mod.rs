@@ -39,14 +39,11 @@ pub(crate) mod next_number;
 pub(crate) mod pulse;
 pub mod reachability;
 pub mod reserved_port;
-mod retired;
 pub mod server;
 pub mod stored;
 pub(crate) mod throttle;
 pub mod tls;
 pub mod trouble;
-
-pub use self::retired::{encode_cache, task_group};
 
 /// The code that `build.rs` generates from `proto/`.
 mod wire {

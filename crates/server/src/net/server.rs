@@ -74,8 +74,6 @@ use epaxos_protocol::command::{Operation, Outcome, Payload};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 
-const LOG_TARGET: &str = "epaxos_tui::net::server";
-
 /// An input of a replica's event loop. `C` is the type of control requests.
 #[derive(Debug)]
 pub enum Incoming<C> {
@@ -113,9 +111,6 @@ pub struct Service<C> {
     pub monitors: Option<Arc<dyn MonitorHost>>,
     /// The health that the health service reports.
     pub health: Receiver<Health>,
-    /// Has no effect: each connection and each call is a task of the runtime.
-    #[expect(deprecated, reason = "the field is released")]
-    pub group: Option<crate::net::task_group::TaskGroup>,
     /// Ends the server and all calls.
     pub cancel: CancellationToken,
 }
@@ -130,7 +125,6 @@ impl<C> Clone for Service<C> {
             bounds: self.bounds.clone(),
             monitors: self.monitors.clone(),
             health: self.health.clone(),
-            group: self.group.clone(),
             cancel: self.cancel.clone(),
         }
     }
@@ -194,8 +188,8 @@ pub(crate) async fn serve_with_pulse<C: Send + 'static>(
     };
     tokio::select! {
         biased;
-        () = serving => debug!(target: LOG_TARGET, "{me} has stopped serving"),
-        () = timeout => debug!(target: LOG_TARGET, "{me} has stopped serving, with client connections still open"),
+        () = serving => debug!("{me} has stopped serving"),
+        () = timeout => debug!("{me} has stopped serving, with client connections still open"),
     }
 }
 
@@ -204,10 +198,8 @@ impl<C: Send + 'static> Service<C> {
     fn reject(&self, what: &str, reason: &dyn fmt::Display) -> Status {
         self.rejected.fetch_add(1, Ordering::Relaxed);
         let me = self.codec.me;
-        self.bounds.log(
-            Topic::InvalidContent,
-            |more| info!(target: LOG_TARGET, "{me} rejected a {what}: {reason}{more}"),
-        );
+        self.bounds
+            .log(Topic::InvalidContent, |more| info!("{me} rejected a {what}: {reason}{more}"));
         Status::invalid_argument(reason.to_string())
     }
 

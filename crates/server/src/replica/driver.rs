@@ -61,8 +61,6 @@ use epaxos_protocol::time::Time;
 
 pub use self::operation::{ControlOperation, ControlRequest, MonitorAction, UserOperation};
 
-const LOG_TARGET: &str = "epaxos_tui::node::driver";
-
 /// The configuration and connections of a [`Driver`].
 #[derive(Debug)]
 pub struct DriverConfig {
@@ -374,7 +372,7 @@ impl Driver {
                     if !self.flow.waiting.is_empty() && responder.is_closed() {
                         self.flow.waiting.note_abandoned();
                     }
-                    responder.answer_with(reply.outcome, next);
+                    responder.answer(reply.outcome, next);
                 }
                 Action::Refuse(responder, why) => self.refuse(responder, &why),
                 Action::Store(entry) => {
@@ -391,14 +389,14 @@ impl Driver {
     fn catch_panic<T>(&mut self, action: impl FnOnce(&mut Self) -> T) -> Result<T, ControlError> {
         catch_unwind(AssertUnwindSafe(|| action(self))).map_err(|panic| {
             let (replica, panic) = (self.id(), panic_message(&*panic));
-            error!(target: LOG_TARGET, "{replica} has failed: {panic}");
+            error!("{replica} has failed: {panic}");
             self.node.panicked(self.clock.now(), panic.clone());
             ControlError::Panic { replica, panic }
         })
     }
 
     fn fail_storage(&mut self, reason: &Arc<str>) {
-        error!(target: LOG_TARGET, "{reason}");
+        error!("{reason}");
         self.has_failed = true;
         self.storage.iter().for_each(|storage| storage.admission.exclude(reason.clone()));
         self.node.disk_failed(self.clock.now(), reason.clone());

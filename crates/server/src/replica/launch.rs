@@ -50,8 +50,6 @@ use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::{Quorums, ReplicaSet};
 use epaxos_protocol::replica::{Options, StoredState};
 
-const LOG_TARGET: &str = "epaxos_tui::node::launch";
-
 /// The parts that all replicas of a cluster share.
 #[derive(Debug)]
 pub(crate) struct ClusterContext {
@@ -283,7 +281,7 @@ impl ClusterContext {
         tasks.spawn(handle.clone().track_rejections());
         tasks.spawn(handle.clone().track_features());
         for (listener, endpoint) in ports {
-            info!(target: LOG_TARGET, "{id} listens at {endpoint}");
+            info!("{id} listens at {endpoint}");
             let failed = |source| StartError::Listen { replica: id, endpoint, source };
             self.serve(&handle, codec, listener).map_err(failed)?;
         }
@@ -312,7 +310,7 @@ impl ClusterContext {
         let listener = listener.open(self.distance)?;
         let ReplicaHandle { queue, rejected, bounds, health, admission, .. } = replica.clone();
         let (health, handshake) = (health.subscribe(), Arc::new(admission));
-        let (group, cancel) = (None, self.tasks.cancel.clone());
+        let cancel = self.tasks.cancel.clone();
         let sessions = MonitorSessions {
             replica: replica.clone(),
             config: self.config.clone().into(),
@@ -321,7 +319,7 @@ impl ClusterContext {
         };
         let monitors: Option<Arc<dyn MonitorHost>> = Some(Arc::new(sessions));
         let service =
-            Service { codec, queue, handshake, rejected, bounds, monitors, health, group, cancel };
+            Service { codec, queue, handshake, rejected, bounds, monitors, health, cancel };
         let pulse = replica.vitals.pulse.clone();
         self.tasks.track(serve_with_pulse(listener, service, self.credentials.clone(), pulse));
         Ok(())
@@ -416,9 +414,9 @@ pub(crate) fn random_incarnation() -> Result<LogIncarnation, StartError> {
 pub(super) async fn supervise(driver: Driver, cancel: CancellationToken) {
     let id = driver.id();
     match AssertUnwindSafe(Box::pin(driver.run(cancel))).catch_unwind().await {
-        Ok(()) => info!(target: LOG_TARGET, "{id} has stopped"),
+        Ok(()) => info!("{id} has stopped"),
         Err(panic) => {
-            error!(target: LOG_TARGET, "{id} has failed and stopped: {}", panic_message(&*panic));
+            error!("{id} has failed and stopped: {}", panic_message(&*panic));
         }
     }
 }

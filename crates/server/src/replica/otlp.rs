@@ -34,8 +34,6 @@ use crate::replica::metrics::{LatencyBuckets, Metric, MetricValues};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 
-const LOG_TARGET: &str = "epaxos_tui::node::otlp";
-
 /// A connection to a collector.
 #[derive(Clone, Debug)]
 pub struct OtlpExporter {
@@ -79,14 +77,14 @@ impl OtlpExporter {
     /// Returns a layer that sends the log events of this program. Events of the libraries would
     /// cause further events, because the connection uses these libraries.
     pub fn log_layer<S: Subscriber + for<'a> LookupSpan<'a>>(&self) -> impl Layer<S> + use<S> {
-        let own = Targets::new().with_target("epaxos_tui", LevelFilter::TRACE);
+        let own = Targets::new().with_target("epaxos", LevelFilter::TRACE);
         OpenTelemetryTracingBridge::new(&self.logs).with_filter(own)
     }
 
     /// Sends the remaining log events. Blocks for a short time if the collector does not answer.
     pub fn shutdown(&self) {
         if let Err(error) = self.logs.shutdown_with_timeout(SHUTDOWN_TIMEOUT) {
-            debug!(target: LOG_TARGET, "the collector has not received the end of the log: {error}");
+            debug!("the collector has not received the end of the log: {error}");
         }
     }
 
@@ -110,7 +108,7 @@ impl OtlpExporter {
             let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer")));
             // The log reports only the first of several failures in a row.
             if let (Err(status), false) = (&answer, has_failed) {
-                warn!(target: LOG_TARGET, "the collector has not received the metrics: {status}");
+                warn!("the collector has not received the metrics: {status}");
             }
             has_failed = answer.is_err();
         }

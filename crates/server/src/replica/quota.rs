@@ -16,8 +16,6 @@ use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::Grouping;
 use epaxos_protocol::replica::{Replica, record_growth_max};
 
-const LOG_TARGET: &str = "epaxos_tui::node::quota";
-
 /// Refuses the writes that would let the store grow beyond its limit.
 #[derive(Debug, Default)]
 pub(super) struct StoreQuota {
@@ -114,7 +112,7 @@ impl StoreQuota {
             host.id(),
             used + taken,
         );
-        self.log.log(|more| warn!(target: LOG_TARGET, "{why}{more}"));
+        self.log.log(|more| warn!("{why}{more}"));
         self.pressure = PRESSURE_ROUNDS;
         self.refused += refused.len() as u64;
         // Another replica may have the same request open.
@@ -151,7 +149,6 @@ impl StoreQuota {
 /// Tells the operator that a replica proposes a compaction, because the first one rules out a rollback.
 pub(super) fn log_compaction(replica: &Replica<Store>) {
     warn!(
-        target: LOG_TARGET,
         "{} proposes a compaction of {} bytes of deduplication records; afterwards, no replica can roll back \
          to a release without compaction",
         replica.id(),

@@ -32,8 +32,6 @@ use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::replica::CopyOrder;
 
-const LOG_TARGET: &str = "epaxos_tui::node::monitor::session";
-
 /// Serves the monitors of one replica.
 #[derive(Clone)]
 pub(in crate::replica) struct MonitorSessions {
@@ -93,7 +91,7 @@ impl MonitorHost for MonitorSessions {
         let host = self.clone();
         Box::pin(async move {
             let (replica, name) = (&host.replica, printable(&hello.name));
-            info!(target: LOG_TARGET, "monitor {name} attaches to {}", replica.id);
+            info!("monitor {name} attaches to {}", replica.id);
             // The replica may stop at any time, and all its operations then fail.
             if !hello.read_only {
                 host.act(&hello, MonitorAction::Attach).await.ok();
@@ -101,7 +99,7 @@ impl MonitorHost for MonitorSessions {
             let mut end = SessionEnd::default();
             host.run(&hello, stream, &mut end).await;
             host.remove_breakpoints(&hello, &mut end).await;
-            info!(target: LOG_TARGET, "monitor {name} has left {}", replica.id);
+            info!("monitor {name} has left {}", replica.id);
             if !hello.read_only {
                 if !end.is_on_purpose {
                     tokio::time::sleep(host.timeout).await;
@@ -237,7 +235,7 @@ impl MonitorSessions {
         let result = if hello.read_only {
             Err(format!("{id} refuses the operation: this monitor is attached with --read-only"))
         } else if let UserOperation::ChangeMembers(request) = operation {
-            info!(target: LOG_TARGET, "monitor {} asks {id} to change the members", printable(&hello.name));
+            info!("monitor {} asks {id} to change the members", printable(&hello.name));
             self.change_members(request).await.map_err(|error| error.to_string())
         } else if let Some(unknown) = self.unknown_replica(&operation).await {
             Err(format!("unknown replica {unknown}"))

@@ -30,15 +30,11 @@ use crate::replica::otlp::OtlpExporter;
 use crate::replica::tasks::Tasks;
 use crate::security::credentials::Credentials;
 use crate::storage::replica_storage::{ReplicaStorage, replica_folder};
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::id::ReplicaId;
-
-const LOG_TARGET: &str = "epaxos_tui::node::standalone";
 
 /// A running replica.
 #[derive(Debug)]
 pub struct Standalone {
-    config: ClusterConfig,
     address: String,
     handle: ReplicaHandle,
     tasks: Tasks,
@@ -95,18 +91,12 @@ impl Standalone {
             handle.expiry = Some(credentials.expiry);
             context.tasks.spawn(credentials.expiry.warn_daily());
         }
-        let ClusterContext { config, tasks, .. } = context;
+        let tasks = context.tasks;
         tasks.spawn(handle.clone().track_health());
         if options.paused {
-            tracing::warn!(target: LOG_TARGET, "{id} is paused by --paused, until a monitor resumes it");
+            tracing::warn!("{id} is paused by --paused, until a monitor resumes it");
         }
-        Ok(Standalone { config, address, handle, tasks })
-    }
-
-    /// Returns the configuration of the cluster.
-    #[deprecated(note = "keep the configuration that has started the replica")]
-    pub fn config(&self) -> &ClusterConfig {
-        &self.config
+        Ok(Standalone { address, handle, tasks })
     }
 
     /// Returns the address at which the replica listens, as text for a user.

@@ -10,7 +10,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use tokio::sync::mpsc;
 use tracing::error;
@@ -25,8 +24,6 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, Replica, StoredState};
-
-const LOG_TARGET: &str = "epaxos_tui::node::storage_thread";
 
 /// A handle to the thread. Dropping it stores the entries that the thread has received, and closes
 /// the file.
@@ -107,10 +104,6 @@ impl StorageThread {
         Ok(Self { requests, stored, counters, is_checkpoint_due, thread: Some(thread) })
     }
 
-    /// Has no effect.
-    #[deprecated = "the thread makes all writes"]
-    pub fn set_blocking_max(&mut self, _duration: Duration) {}
-
     /// Returns a handle that stores incarnations.
     pub fn peers(&self) -> PeerStorage {
         PeerStorage(self.requests.clone())
@@ -124,13 +117,6 @@ impl StorageThread {
     /// Stores an entry, after all earlier ones.
     pub fn append(&self, entry: JournalEntry) {
         self.requests.send(StorageRequest::Append(Box::new(entry)));
-    }
-
-    /// Like [`StorageThread::append`]. Returns `None`, because the thread stores the entry.
-    #[deprecated = "use `append`"]
-    pub fn append_idle(&self, entry: JournalEntry) -> Option<Stored> {
-        self.append(entry);
-        None
     }
 
     /// Returns whether the journal is so long that the replica should begin a checkpoint.
@@ -171,7 +157,7 @@ impl Drop for StorageThread {
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
-            error!(target: LOG_TARGET, "the thread that stores a journal has panicked");
+            error!("the thread that stores a journal has panicked");
         }
     }
 }

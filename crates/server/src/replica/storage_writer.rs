@@ -14,8 +14,6 @@ use crate::world::{self, Thread};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
 
-const LOG_TARGET: &str = "epaxos_tui::node::storage_writer";
-
 /// The result of a write: the number of entries on the disk since the start, or the reason why the
 /// replica can store nothing more.
 pub type Stored = Result<u64, Arc<str>>;
@@ -146,7 +144,7 @@ impl StorageWriter {
         let cancelled = is_cancelled.clone();
         let make =
             async move { on_end(source.write(&options, || cancelled.load(Ordering::Relaxed))) };
-        info!(target: LOG_TARGET, "{} makes a checkpoint", self.storage.identity().replica);
+        info!("{} makes a checkpoint", self.storage.identity().replica);
         let name = format!("checkpoint of {}", self.storage.identity().replica);
         let thread = world::spawn_thread(name, make);
         let thread = thread.map_err(|error| self.storage.error(error.into()))?;

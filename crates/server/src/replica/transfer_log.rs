@@ -8,8 +8,6 @@ use tracing::info;
 use crate::replica::status::ReplicaStatus;
 use epaxos_protocol::id::ReplicaId;
 
-const LOG_TARGET: &str = "epaxos_tui::node::transfer_log";
-
 /// What the log has said so far.
 #[derive(Debug, Default)]
 pub(super) struct TransferLog {
@@ -22,11 +20,11 @@ impl TransferLog {
     /// Logs the progress in the status of a replica, if it is time.
     pub fn update(&mut self, id: ReplicaId, status: &ReplicaStatus) {
         if std::mem::replace(&mut self.installed, status.installed_snapshots) < self.installed {
-            info!(target: LOG_TARGET, "{id} has installed a snapshot with {} keys", status.keys);
+            info!("{id} has installed a snapshot with {} keys", status.keys);
         }
         let Some((from, received, parts)) = status.snapshot else { return self.last = None };
         if self.last.is_none_or(|last| last.elapsed() >= INTERVAL) {
-            info!(target: LOG_TARGET, "{id} fetches a snapshot from {from}, and has {received} of {parts} parts");
+            info!("{id} fetches a snapshot from {from}, and has {received} of {parts} parts");
             self.last = Some(Instant::now());
         }
     }

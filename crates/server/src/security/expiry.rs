@@ -5,8 +5,6 @@ use std::time::{Duration, SystemTime};
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tracing::warn;
 
-const LOG_TARGET: &str = "epaxos_tui::security::expiry";
-
 /// When the credentials of a process expire, in seconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Expiry {
@@ -47,7 +45,7 @@ impl Expiry {
         loop {
             let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
             for warning in self.warnings(now.as_secs()) {
-                warn!(target: LOG_TARGET, "{warning}");
+                warn!("{warning}");
             }
             tokio::time::sleep(DAY).await;
         }

@@ -106,18 +106,9 @@ impl CheckpointWriter<'_> {
     }
 }
 
-/// Reads a checkpoint with this number of parts. `options` are those of the replica.
-#[deprecated(note = "`ReplicaStorage` reads its checkpoint")]
-pub fn read(
-    file: &RecordFile,
-    parts: u64,
-    options: &Options,
-) -> Result<StoredState<Store>, StorageCause> {
-    read_with(file, parts, options, &|_| Ok(()))
-}
-
-/// Like [`read`]. `filter` may replace the values of each part.
-pub(super) fn read_with(
+/// Reads a checkpoint with this number of parts. `options` are those of the replica. `filter` may
+/// replace the values of each part.
+pub(super) fn read(
     file: &RecordFile,
     parts: u64,
     options: &Options,

@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use crate::storage::error::StorageCause;
 use crate::storage::locked_file::LockedFile;
-use crate::storage::medium::Medium;
 use crate::storage::record_file::HEAD_BYTES;
 use crate::world;
+use crate::world::medium::Medium;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 
 /// The names of the files: first those of the journal, then those of the checkpoints.

@@ -24,8 +24,6 @@ use crate::storage::invalid_part::InvalidPart;
 use crate::storage::record_file::{NumberedRecord, RecordFile, UNPLACED_VERSION};
 use crate::storage::v1;
 
-const LOG_TARGET: &str = "epaxos_tui::storage::journal";
-
 /// A journal, open for reading and writing.
 #[derive(Debug)]
 pub struct Journal {
@@ -107,16 +105,8 @@ impl Segment {
 }
 
 impl Journal {
-    /// Opens the journal in these files, for writing.
-    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
-    pub fn open(files: [RecordFile; 2]) -> Result<Self, StorageCause> {
-        let mut journal = Self::read(&files)?;
-        journal.store_last_again()?;
-        Ok(journal)
-    }
-
     /// Reads the journal in these files, and changes nothing.
-    pub(super) fn read(files: &[RecordFile; 2]) -> Result<Self, StorageCause> {
+    pub fn read(files: &[RecordFile; 2]) -> Result<Self, StorageCause> {
         let ((first, older), (second, newer)) =
             (Segment::read(&files[0])?, Segment::read(&files[1])?);
         let active = usize::from(second.end > first.end);
@@ -302,7 +292,7 @@ impl Drop for Journal {
         if self.needs_marks
             && let Err(error) = self.confirm_all()
         {
-            warn!(target: LOG_TARGET, "cannot close the journal: {error}; the next start treats it as after a crash");
+            warn!("cannot close the journal: {error}; the next start treats it as after a crash");
         }
     }
 }

@@ -4,7 +4,7 @@ use std::fs::{File, TryLockError};
 use std::io;
 
 use crate::storage::error::StorageCause;
-use crate::storage::medium::Medium;
+use crate::world::medium::Medium;
 
 /// A file with a lock, which ends when this value is dropped.
 ///

@@ -36,5 +36,3 @@ mod state_files;
 pub mod summary;
 pub mod survivor;
 mod v1;
-
-pub use crate::world::medium;

@@ -52,7 +52,7 @@ impl OpenFiles {
         }
         let owner = |file: &RecordFile| {
             let empty = || StorageCause::Foreign("a file is empty".to_owned());
-            file.owner_and_version()?.ok_or_else(empty)
+            file.owner()?.ok_or_else(empty)
         };
         let (identity, version) = owner(&files[0])?;
         let check = |file: &RecordFile| {
@@ -72,7 +72,7 @@ impl OpenFiles {
 
     /// Returns the files during step 2, if the one with this index has a plan.
     fn read_plan(files: &[RecordFile; 4], index: usize) -> Result<Option<Self>, StorageCause> {
-        let identity = match files[index].owner_and_version() {
+        let identity = match files[index].owner() {
             Ok(Some((identity, version))) if version > UNPLACED_VERSION => identity,
             Err(error @ StorageCause::Io(_)) => return Err(error),
             _ => return Ok(None),

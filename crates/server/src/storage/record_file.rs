@@ -32,8 +32,8 @@ use crate::storage::error::{FORMAT_VERSION, StorageCause};
 use crate::storage::format::from_replica;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
-use crate::storage::medium::Medium;
 use crate::storage::v1;
+use crate::world::medium::Medium;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::validity::COUNT_MAX;
 
@@ -101,14 +101,8 @@ impl RecordFile {
         if self.place.is_some() { HEAD_BYTES } else { FIRST_POSITION }
     }
 
-    /// Returns the owner of the file, or `None` if the file is empty.
-    #[deprecated(note = "use `RecordFile::owner_and_version`")]
-    pub fn owner(&self) -> Result<Option<StorageIdentity>, StorageCause> {
-        Ok(self.owner_and_version()?.map(|(owner, _)| owner))
-    }
-
-    /// Like [`RecordFile::owner`], with the version of the file's format.
-    pub fn owner_and_version(&self) -> Result<Option<(StorageIdentity, u64)>, StorageCause> {
+    /// Returns the owner of the file and the version of its format, or `None` if the file is empty.
+    pub fn owner(&self) -> Result<Option<(StorageIdentity, u64)>, StorageCause> {
         if self.length()? == 0 {
             return Ok(None);
         }

@@ -12,11 +12,11 @@ use crate::storage::folder::{self, FILES, Media};
 use crate::storage::format::{from_replica, to_entries};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
-use crate::storage::medium::Medium;
 use crate::storage::opening::OpenFiles;
 use crate::storage::record_file::RecordFile;
 use crate::storage::state_files::{StateBase, StateFiles};
 use crate::storage::{checkpoint, installation, v1};
+use crate::world::medium::Medium;
 use epaxos_protocol::epoch::{Incarnation, Membership};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::journal::JournalEntry;
@@ -24,8 +24,6 @@ use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
 
 pub use crate::storage::folder::{has_data, replica_folder, replica_folders};
-
-const LOG_TARGET: &str = "epaxos_tui::storage::replica_storage";
 
 /// The open files of a replica. No other process can open them.
 #[derive(Debug)]
@@ -118,13 +116,6 @@ impl ReplicaStorage {
         })
     }
 
-    /// Opens the existing folder of any replica. Migrates files of an earlier version.
-    #[deprecated(note = "use `ReplicaStorage::open`")]
-    pub fn open_existing(path: &Path) -> Result<Self, StorageError> {
-        let opened = folder::open(path, true).and_then(|media| Self::read(path, media)?.writable());
-        opened.map_err(|cause| StorageError { path: path.to_owned(), cause })
-    }
-
     /// Opens the existing folder of any replica for reading. Changes no file.
     pub fn inspect(path: &Path) -> Result<Self, StorageError> {
         let opened = folder::open(path, false).and_then(|media| Self::read(path, media));
@@ -164,7 +155,7 @@ impl ReplicaStorage {
     fn writable(mut self) -> Result<Self, StorageCause> {
         if self.files.is_former() {
             let StorageIdentity { replica, replicas, .. } = self.identity();
-            info!(target: LOG_TARGET, "{replica} migrates {} to version {FORMAT_VERSION}", self.path.display());
+            info!("{replica} migrates {} to version {FORMAT_VERSION}", self.path.display());
             let state = self.state_files()?.load(&Options::new(replica, replicas))?;
             self.files.begin_migration(|file| checkpoint::write(file, &state, || false))?;
         }

@@ -161,7 +161,7 @@ impl StateFiles {
         match &self.base {
             StateBase::Empty => {}
             StateBase::Checkpoint(file, parts) => {
-                state = checkpoint::read_with(file, *parts, options, filter)?;
+                state = checkpoint::read(file, *parts, options, filter)?;
             }
             StateBase::Installation(records) => {
                 let entry = installation::read(&self.journal.within(records.clone()), filter)?;

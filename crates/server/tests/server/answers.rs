@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
+use epaxos_server::ClusterOptions;
+use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::net::client::Connection;
 use http_body::Body as _;
 use hyper_util::client::legacy::Client;

@@ -10,8 +10,8 @@ use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::encoding::encode;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::ClusterOptions;
 
 /// The run of an attached monitor begins with the state of the replicas, and with messages that it
 /// has not seen being sent. It is still reproducible, also from a recording.

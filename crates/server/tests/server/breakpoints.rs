@@ -11,8 +11,8 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::ClusterOptions;
 use proptest::prelude::*;
 
 use crate::size::cases;

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use epaxos_protocol::command::{Operation, Outcome};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::ClusterOptions;
 use epaxos_server::client::NamedClient;
-use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
+use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::replica::driver::UserOperation;
 use tokio::task::JoinSet;
 

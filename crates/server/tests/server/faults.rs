@@ -9,8 +9,8 @@ use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::counters::Counters;
 use epaxos_core::script::session::Session;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::ClusterOptions;
 
 use crate::support::live::{perform_in, start_live, without_recovery};
 

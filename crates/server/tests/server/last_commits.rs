@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::ClusterOptions;
 use epaxos_server::net::client::Connection;
 use epaxos_server::replica::driver::ControlOperation;
 use futures::{StreamExt, stream};

@@ -10,8 +10,8 @@ use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, spawn};
-use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::net::client::Connection;
 use futures::StreamExt;
 

@@ -6,8 +6,8 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::view::View;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
-use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::storage::replica_storage::replica_folder;
 use tempfile::TempDir;
 

@@ -8,8 +8,8 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Input, Options, Output, REMEMBERED_WRITES, Replica, ReplyOn};
 use epaxos_protocol::time::Time;
+use epaxos_server::ClusterOptions;
 use epaxos_server::client::NamedClient;
-use epaxos_server::live::embedded::ClusterOptions;
 use tonic::Code;
 
 use crate::support::live::start_embedded;

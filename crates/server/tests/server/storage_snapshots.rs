@@ -115,7 +115,7 @@ fn an_installation_in_one_record_replaces_the_checkpoint() {
     drop(storage);
     let file =
         |index| RecordFile::new(disk.media()[usize::from(index)].clone()).placed(identity(), index);
-    let mut journal = Journal::open([file(0_u8), file(1)]).unwrap();
+    let mut journal = Journal::read(&[file(0_u8), file(1)]).unwrap();
     let mut record = Vec::new();
     prost::encoding::message::encode(1, &to_entry(&entry), &mut record);
     journal.append(Message::decode(record.as_slice()).unwrap()).unwrap();

@@ -40,7 +40,7 @@ thread_local!(static WRITER: RefCell<Option<Writer>> = const { RefCell::new(None
 pub fn record<T>(run: impl Future<Output = T>) -> (T, Log) {
     static SUBSCRIBE: Once = Once::new();
     SUBSCRIBE.call_once(|| {
-        let lines = Lines.with_filter(Targets::new().with_target("epaxos_tui", Level::INFO));
+        let lines = Lines.with_filter(Targets::new().with_target("epaxos_server", Level::INFO));
         tracing::subscriber::set_global_default(tracing_subscriber::registry().with(lines))
             .unwrap();
     });

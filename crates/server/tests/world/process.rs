@@ -10,7 +10,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
 use epaxos_protocol::host::panic_message;
-use epaxos_server::storage::medium::Medium;
+use epaxos_server::world::medium::Medium;
 use epaxos_server::world::{self, Listener, Socket, Thread, World};
 use fastrand::Rng;
 use futures::FutureExt;

@@ -43,10 +43,6 @@ pub struct Tally {
     pub instances: u64,
     /// The messages sent. Those of an open instance count at its commit, together with its commands.
     pub messages: u64,
-    /// The longest time from a proposal to its commit, or to its execution at the leader. A leader that has
-    /// crashed measures no execution.
-    #[deprecated = "use `percentile`"]
-    pub slowest: Option<u64>,
     /// Whether the monitor may have missed commits of the period.
     pub is_partial: bool,
     /// The clients that have lost their replica before the answer.
@@ -108,7 +104,6 @@ impl Tally {
         })
     }
 
-    #[expect(deprecated, reason = "the released field keeps its value")]
     pub(super) fn add_commands(&mut self, stage: Stage, commands: u64, latency: Option<u64>) {
         let column = stage.columns().start;
         self.reached[column] += commands;
@@ -119,12 +114,8 @@ impl Tally {
         let Some(latency) = latency else { return };
         self.latencies.entry(latency).or_default()[column] += commands;
         self.timed[column] += commands;
-        if stage != Stage::Answer {
-            self.slowest = self.slowest.max(Some(latency));
-        }
     }
 
-    #[expect(deprecated, reason = "the released field keeps its value")]
     pub(super) fn add(&mut self, other: &Self) {
         add_each(&mut self.commands, &other.commands);
         add_each(&mut self.sent, &other.sent);
@@ -133,7 +124,6 @@ impl Tally {
         self.instances += other.instances;
         self.messages += other.messages;
         self.failures += other.failures;
-        self.slowest = self.slowest.max(other.slowest);
         self.is_partial |= other.is_partial;
         for (latency, counts) in &other.latencies {
             add_each(self.latencies.entry(*latency).or_default(), counts);

@@ -129,12 +129,6 @@ impl RequestOutcomes {
         self.totals.excess
     }
 
-    /// Returns the part of [`excess`](Self::excess) that sweeps could free.
-    pub(in crate::replica) fn sweepable(&self, has_value: impl Fn(&Key) -> bool) -> u64 {
-        let long = self.writes.unordered().filter(|(_, it)| it.excess() > 0 && !it.has_floor());
-        long.filter(|(key, _)| !has_value(key)).map(|(_, it)| it.excess()).sum()
-    }
-
     /// Returns a number up to `limit` under which a write would be new. If possible, it is above all that
     /// clients have used for the key, so that it stays new while the record drops further clients.
     pub(in crate::replica) fn next_number(&self, command: &Command, limit: u64) -> Option<u64> {

@@ -134,11 +134,6 @@ impl Conflicts {
         self.keys.len()
     }
 
-    /// Returns the number of undecided instances whose commands are known.
-    pub fn undecided_count(&self) -> usize {
-        self.undecided.len()
-    }
-
     /// Forgets the keys that only `truncated` instances access, if there may be many such keys, and
     /// returns them. Checking this for each truncated command would cost a lookup of its key.
     pub fn forget_keys(&mut self, truncated: &Dependencies, options: &Options) -> &[KeyId] {

@@ -4,7 +4,6 @@ use crate::context::{Context, Severity};
 use crate::effect::UiEffect;
 use crate::shell::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::link;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::what_if::StepChange;
@@ -42,8 +41,6 @@ impl Context {
                 self.compare(one.as_deref(), other.as_deref())?;
             }
             TimelineCommand::Find(goal) => self.find(goal)?,
-            // Only the released parser returns this form.
-            TimelineCommand::Until(words) => self.execute_until(Goal::parse(&words)?)?,
             TimelineCommand::Cancel => self.cancel()?,
             TimelineCommand::Token => self.feedback.effects.push(UiEffect::CopyToken),
             TimelineCommand::Share if !self.front_end().is_in_browser() => {

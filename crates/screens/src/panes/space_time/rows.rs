@@ -87,7 +87,6 @@ pub enum DiagramItem {
 pub struct SavedSelection {
     selected: DiagramItem,
     follow: bool,
-    follow_suspended: bool,
 }
 
 /// The entries of the selected and of the first visible row, to find them after a rescan.
@@ -129,8 +128,6 @@ pub struct SpaceTime {
     top: u64,
     /// Whether the selection follows the latest event.
     pub follow: bool,
-    /// Whether `follow` is off only because the program selected another event.
-    pub(crate) follow_suspended: bool,
     /// The index of the selected lane.
     pub lane: usize,
     /// The item that was selected when the user last selected a lane.
@@ -158,7 +155,6 @@ impl Default for SpaceTime {
             flight_index: 0,
             top: 0,
             follow: true,
-            follow_suspended: false,
             lane: 0,
             lane_chosen_at: None,
         }
@@ -167,7 +163,6 @@ impl Default for SpaceTime {
 
 impl Following for SpaceTime {
     fn set_following(&mut self, follow: bool) {
-        self.follow_suspended = false;
         self.follow = follow;
     }
 }
@@ -190,15 +185,14 @@ impl SpaceTime {
 
     /// Returns the selection, for [`SpaceTime::restore`].
     pub fn selection(&self) -> SavedSelection {
-        let Self { selected, follow, follow_suspended, .. } = *self;
-        SavedSelection { selected, follow, follow_suspended }
+        let Self { selected, follow, .. } = *self;
+        SavedSelection { selected, follow }
     }
 
     /// Restores a selection.
     pub fn restore(&mut self, selection: SavedSelection) {
         self.selected = selection.selected;
         self.follow = selection.follow;
-        self.follow_suspended = selection.follow_suspended;
         self.version = None;
     }
 
@@ -276,13 +270,6 @@ impl SpaceTime {
         self.set_selected(index);
     }
 
-    /// Selects an item for the program, until the cluster continues.
-    fn select_for_program(&mut self, index: usize) {
-        let follow_suspended = self.follow || self.follow_suspended;
-        self.select(index);
-        self.follow_suspended = follow_suspended;
-    }
-
     /// Whether the rows stay behind the run. Above a selected message in flight, they are the newest.
     pub(crate) fn is_held(&self) -> bool {
         !self.follow && matches!(self.selected, DiagramItem::Row(_))
@@ -291,7 +278,7 @@ impl SpaceTime {
     /// Selects a message in flight, until the cluster continues.
     pub fn select_flight(&mut self, id: MessageId) {
         if let Some(flight_index) = self.flights.iter().position(|own| *own == id) {
-            self.select_for_program(self.rows.len() + flight_index);
+            self.select(self.rows.len() + flight_index);
         }
     }
 
@@ -301,7 +288,7 @@ impl SpaceTime {
         let index = self.rows.partition_point(|row| row.entry < entry);
         let before = index.checked_sub(1).and_then(|before| self.rows.get(before));
         let folded = before.is_some_and(|row| row.also.contains(&entry));
-        self.select_for_program(if folded { index - 1 } else { index });
+        self.select(if folded { index - 1 } else { index });
     }
 
     /// Filters the diagram.

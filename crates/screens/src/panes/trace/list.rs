@@ -27,8 +27,6 @@ pub struct TraceList {
     top: u64,
     /// Whether the selection follows the latest line.
     pub follow: bool,
-    /// Whether `follow` is off only because the program selected another line.
-    pub(crate) follow_suspended: bool,
 }
 
 impl Default for TraceList {
@@ -41,14 +39,12 @@ impl Default for TraceList {
             selected: 0,
             top: 0,
             follow: true,
-            follow_suspended: false,
         }
     }
 }
 
 impl Following for TraceList {
     fn set_following(&mut self, follow: bool) {
-        self.follow_suspended = false;
         self.follow = follow;
     }
 }
@@ -128,9 +124,7 @@ impl TraceList {
         } else {
             view.trace.partition_point(before)
         };
-        let follow_suspended = self.follow || self.follow_suspended;
         self.select(view, index.min(self.len(view).saturating_sub(1)));
-        self.follow_suspended = follow_suspended;
     }
 
     fn set_place(&mut self, view: &View, place: ListState) {

@@ -29,19 +29,6 @@ pub struct LessonNeeds<'a> {
     pub distances_width: Option<u16>,
 }
 
-impl LessonNeeds<'_> {
-    /// The needs if no lesson is displayed.
-    pub const NONE: Self = Self {
-        panes: &[],
-        height: &|_| 0,
-        spare_rows: 0,
-        is_challenge: false,
-        is_moving: false,
-        has_recovery: false,
-        distances_width: None,
-    };
-}
-
 /// The panes beside a lesson, in the order of the focus and from top to bottom.
 const SIDE: [PaneId; 11] = [
     PaneId::Cluster,

@@ -9,7 +9,7 @@ use epaxos_core::observe::cluster_event::{
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::time::Time;
-use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::ids::PaneId;
 
 use super::{Dashboard, after, assert_shows, report};
 use crate::random_run::RandomRun;

@@ -1,8 +1,8 @@
 //! Repeats a recorded run on a new gRPC cluster, and checks whether the results are identical.
 
 use crate::live::cluster::LiveCluster;
-use crate::live::embedded::ClusterOptions;
 use crate::replica::driver::UserOperation;
+use crate::replica::options::ClusterOptions;
 use epaxos_core::control::error::ControlError;
 use epaxos_core::observe::cluster_event::{ClusterConfig, Step, StepInput};
 use epaxos_core::observe::replay_step::ExpectedStep;

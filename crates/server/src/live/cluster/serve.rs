@@ -18,8 +18,6 @@ use epaxos_core::observe::view::View;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::script::session::{Session, pause_at_breakpoint};
 
-const LOG_TARGET: &str = "epaxos_tui::node::live::serve";
-
 /// A cluster that serves a monitor on a separate thread.
 #[derive(Debug)]
 pub struct ClusterHandle {
@@ -151,7 +149,7 @@ fn serve_subscriber(
         // one.
         if cluster.view.breakpoint_hit != last_hit {
             if let Err(error) = pause_at_breakpoint(&mut cluster, last_hit.as_ref()) {
-                warn!(target: LOG_TARGET, "cannot pause the cluster at a breakpoint: {error}");
+                warn!("cannot pause the cluster at a breakpoint: {error}");
             }
             last_hit.clone_from(&cluster.view.breakpoint_hit);
         }
@@ -195,7 +193,7 @@ fn resume(cluster: &mut LiveCluster) {
     cluster.replicas.clear_breakpoint();
     let conditions = cluster.view.conditions.clone();
     if let Err(error) = cluster.set_conditions(conditions) {
-        warn!(target: LOG_TARGET, "the cluster stopped without reaching a breakpoint, and cannot resume: {error}");
+        warn!("the cluster stopped without reaching a breakpoint, and cannot resume: {error}");
     }
 }
 

@@ -20,8 +20,6 @@ use crate::net::bounds::{
 };
 use crate::world::{self, Listener, Socket};
 
-const LOG_TARGET: &str = "epaxos_tui::net::bounds::accept";
-
 /// Returns the connections that `listener` accepts and `bounds` admits. `name` identifies the
 /// listener in the log. If the clients use TLS, they cannot read why a connection is rejected before
 /// their handshake, so the server only closes it.
@@ -66,7 +64,7 @@ impl Acceptor {
                 Err(error) => {
                     self.bounds.accept_failures.fetch_add(1, Ordering::Relaxed);
                     self.bounds.log(Topic::Connections, |more| {
-                        warn!(target: LOG_TARGET, "{} cannot accept connections: {error}{more}", self.name);
+                        warn!("{} cannot accept connections: {error}{more}", self.name);
                     });
                     sleep(backoff).await;
                     backoff = (backoff * 2).min(BACKOFF_MAX);
@@ -82,7 +80,7 @@ impl Acceptor {
         self.bounds.log(Topic::Connections, |more| {
             let from = stream.peer_address().map_or("a client".to_owned(), |it| it.to_string());
             let why = format!("{limit} are open, which is the limit");
-            warn!(target: LOG_TARGET, "{} rejected a connection from {from}: {why}{more}", self.name);
+            warn!("{} rejected a connection from {from}: {why}{more}", self.name);
         });
         // If many connections are rejected at once, the others close without an explanation.
         if let Ok(permit) = self.rejecting.clone().try_acquire_owned() {
@@ -194,12 +192,12 @@ impl ServerConnection {
                 None => self.tick.as_mut().reset(Instant::now() + bounds.limits.tick()),
                 Some(CloseReason::Idle) => {
                     bounds.connections_idle.fetch_add(1, Ordering::Relaxed);
-                    debug!(target: LOG_TARGET, "closed an unused connection");
+                    debug!("closed an unused connection");
                 }
                 Some(CloseReason::Stalled) => {
                     bounds.connections_stalled.fetch_add(1, Ordering::Relaxed);
                     bounds.log(Topic::Closed, |more| {
-                        warn!(target: LOG_TARGET, "closed a stalled connection that held bytes others needed{more}");
+                        warn!("closed a stalled connection that held bytes others needed{more}");
                     });
                 }
             }
@@ -232,7 +230,7 @@ impl ServerConnection {
             {
                 bounds.handshakes_rejected.fetch_add(1, Ordering::Relaxed);
                 bounds.log(Topic::Handshakes, |more| {
-                    warn!(target: LOG_TARGET, "rejected a client that uses TLS, because this replica does not{more}");
+                    warn!("rejected a client that uses TLS, because this replica does not{more}");
                 });
             }
             if self.preface_bytes >= PREFACE_LEN {

@@ -27,8 +27,6 @@ use crate::net::bounds::{ConnectionHandle, ConnectionState, Topic};
 use crate::net::framing::{Framing, HEADER};
 use crate::net::limits::MESSAGE_MAX;
 
-const LOG_TARGET: &str = "epaxos_tui::net::bounds::calls";
-
 /// The body of a request. It charges each message before the service reads it.
 pub(super) struct RequestBody {
     body: Body,
@@ -162,7 +160,7 @@ impl RequestBody {
 fn refuse(ConnectionState { bounds, .. }: &ConnectionState) -> Status {
     let why = "too many large requests arrive at once";
     bounds.calls_rejected.fetch_add(1, Ordering::Relaxed);
-    bounds.log(Topic::Calls, |more| warn!(target: LOG_TARGET, "rejected a call: {why}{more}"));
+    bounds.log(Topic::Calls, |more| warn!("rejected a call: {why}{more}"));
     Status::resource_exhausted(format!("{why}; send fewer at a time, or try again later"))
 }
 

@@ -26,8 +26,6 @@ use crate::net::framing::StreamBody;
 
 pub use crate::net::bounds::admitted::{AdmittedCall, UNCHARGED_MAX};
 
-const LOG_TARGET: &str = "epaxos_tui::net::bounds::calls";
-
 /// A layer that admits the calls of a server. It adds an [`AdmittedCall`] to each request, as an
 /// extension, and a `StreamBody` to each stream of requests or messages.
 #[derive(Clone, Debug)]
@@ -61,10 +59,7 @@ impl<S> AdmissionService<S> {
     fn reject(&self, bounds: &Bounds, why: &str) -> Status {
         bounds.calls_rejected.fetch_add(1, Ordering::Relaxed);
         let name = &self.name;
-        bounds.log(
-            Topic::Calls,
-            |more| warn!(target: LOG_TARGET, "{name} rejected a call: {why}{more}"),
-        );
+        bounds.log(Topic::Calls, |more| warn!("{name} rejected a call: {why}{more}"));
         Status::resource_exhausted(format!("{name} accepts no more calls: {why}; try again later"))
     }
 
@@ -72,10 +67,7 @@ impl<S> AdmissionService<S> {
     fn forbid(&self, bounds: &Bounds, why: &AccessError) -> Response<Body> {
         bounds.calls_forbidden.fetch_add(1, Ordering::Relaxed);
         let name = &self.name;
-        bounds.log(
-            Topic::Access,
-            |more| warn!(target: LOG_TARGET, "{name} rejected a call: {why}{more}"),
-        );
+        bounds.log(Topic::Access, |more| warn!("{name} rejected a call: {why}{more}"));
         let status = Status::permission_denied(format!("{name} rejects the call: {why}"));
         let mut response = status.into_http();
         shorten_status(response.headers_mut());
@@ -106,10 +98,7 @@ where
         let client = client.expect("the server adds a handle to each request");
         if let Err(why) = conformance::check(&request) {
             let (name, bounds) = (&self.name, &client.0.bounds);
-            bounds.log(
-                Topic::InvalidContent,
-                |more| info!(target: LOG_TARGET, "{name} rejected a call: {why}{more}"),
-            );
+            bounds.log(Topic::InvalidContent, |more| info!("{name} rejected a call: {why}{more}"));
             return Either::Left(at_once(Ok(why.response())));
         }
         if let Some(identity) = client.0.identity.get()

@@ -17,8 +17,6 @@ use crate::net::bounds::accept::{GoawayCode, ServerConnection, TLS_HANDSHAKE, se
 use crate::security::credentials::Credentials;
 use crate::security::{identity, tls_error};
 
-const LOG_TARGET: &str = "epaxos_tui::net::bounds::secure";
-
 /// Why a server did not complete a handshake.
 enum HandshakeFailure {
     /// The client left, like a probe that only tests the port.
@@ -47,7 +45,7 @@ pub async fn complete_handshake(
             return Some(stream);
         }
         Ok(Some(Err(HandshakeFailure::Left))) => {
-            debug!(target: LOG_TARGET, "a client left before its TLS handshake");
+            debug!("a client left before its TLS handshake");
             return None;
         }
         Ok(Some(Err(HandshakeFailure::Rejected(why)))) => (&bounds.handshakes_rejected, why),
@@ -57,7 +55,7 @@ pub async fn complete_handshake(
     counter.fetch_add(1, Ordering::Relaxed);
     bounds.log(Topic::Handshakes, |more| {
         let from = from.map_or("a client".to_owned(), |from: SocketAddr| from.to_string());
-        warn!(target: LOG_TARGET, "{name} rejected a connection from {from}: {why}{more}");
+        warn!("{name} rejected a connection from {from}: {why}{more}");
     });
     None
 }

@@ -89,17 +89,9 @@ pub(in crate::net) struct DictionaryEncoder {
     undecided: BTreeMap<ReplicaId, Row<SentBatch>>,
     /// Number of batches that the stream has sent in full.
     count: u64,
-    /// Whether the stream always sends commands in full.
-    always_full: bool,
 }
 
 impl DictionaryEncoder {
-    /// Returns the dictionary of a new stream. With `always_full` the stream never refers to earlier
-    /// commands, for peers that may not support it.
-    pub(in crate::net) fn new(always_full: bool) -> Self {
-        Self { always_full, ..Self::default() }
-    }
-
     pub(in crate::net) fn make_bulk(&mut self) {
         self.dictionary.is_bulk = true;
     }
@@ -135,9 +127,6 @@ impl DictionaryEncoder {
         commands: &Arc<[Command]>,
         is_decided: bool,
     ) -> Option<u32> {
-        if self.always_full {
-            return None;
-        }
         let InstanceId { replica, slot } = instance;
         let row = self.undecided.entry(replica).or_default();
         if let Some((position, sent)) = row.get(slot)
@@ -342,16 +331,6 @@ mod tests {
         assert!(reference.len() < 40);
         assert_eq!(decoder.decode(&reference), Ok(commit(0, &batch)));
         assert!(decoder.decode(&reference).is_err());
-    }
-
-    #[test]
-    fn a_stream_without_references_always_sends_commands_in_full() {
-        let mut dictionary = DictionaryEncoder::new(true);
-        let payload = Payload::Commands(commands(0, 1));
-        for _ in 0..2 {
-            let written = dictionary.payload(InstanceId::new(WRITER.me, 0), &payload);
-            assert!(matches!(written.kind, Some(Kind::Batch(_))));
-        }
     }
 
     #[test]

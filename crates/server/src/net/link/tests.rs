@@ -52,17 +52,8 @@ async fn replica(
     let bounds = Bounds::new(Limits::default());
     let (_, health) = watch::channel(Health::Ready);
     let monitors = None;
-    let service = Service {
-        codec: TO,
-        queue,
-        handshake,
-        rejected,
-        bounds,
-        monitors,
-        health,
-        group: None,
-        cancel,
-    };
+    let service =
+        Service { codec: TO, queue, handshake, rejected, bounds, monitors, health, cancel };
     tokio::spawn(serve(listener, service.clone(), None));
     (address, incoming, service)
 }

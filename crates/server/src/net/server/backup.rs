@@ -20,8 +20,6 @@ use crate::world;
 use epaxos_protocol::command::{Listing, Operation, RequestId};
 use epaxos_protocol::replica::{CopyOrder, CopySize};
 
-const LOG_TARGET: &str = "epaxos_tui::net::server::backup";
-
 /// The Backup service of one replica.
 pub(super) struct BackupService<C> {
     service: Service<C>,
@@ -58,7 +56,7 @@ impl<C: Send + 'static> Backup for BackupService<C> {
         let CopySize { keys, records } = *size.get().ok_or_else(replaced)?;
         let header = BackupHeader::new(keys, records)?;
 
-        info!(target: LOG_TARGET, "{me} sends a backup");
+        info!("{me} sends a backup");
         let (responses, mut stream) = mpsc::channel(1);
         world::spawn(async move {
             let sent = send(header, &*host, &responses).await;

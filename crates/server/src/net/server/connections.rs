@@ -27,8 +27,6 @@ use crate::net::limits::FRAME_MAX;
 use crate::security::credentials::Credentials;
 use crate::world;
 
-const LOG_TARGET: &str = "epaxos_tui::net::server::connections";
-
 /// Serves each connection with a clone of `service`, until `cancel`. Returns when all clients have
 /// left. With credentials and the name of the server, all connections use TLS. Each request carries
 /// the [`ConnectionHandle`] of its connection as an extension.
@@ -71,7 +69,7 @@ pub async fn serve<S>(
 
 fn log_failure(ended: Result<(), hyper::Error>) {
     if let Err(error) = ended {
-        debug!(target: LOG_TARGET, "a connection failed: {error}");
+        debug!("a connection failed: {error}");
     }
 }
 

@@ -79,14 +79,8 @@ impl Responder {
         }
     }
 
-    /// Sends the answer, if the client still waits.
-    #[deprecated(note = "the event loop of a replica answers its clients")]
-    pub fn answer(self, outcome: Outcome) {
-        self.answer_with(outcome, None);
-    }
-
-    /// Like [`answer`](Self::answer), and names a number that would do for a new request.
-    pub(crate) fn answer_with(mut self, outcome: Outcome, next_number: Option<u64>) {
+    /// Sends the answer, if the client still waits. `next_number` is a number that would do for a new request.
+    pub(crate) fn answer(mut self, outcome: Outcome, next_number: Option<u64>) {
         let bytes = outcome.size();
         // The value is in memory already, so it is charged even if the budget is exhausted.
         let value = (bytes > UNCHARGED_MAX).then(|| self.client.requests().force(bytes));

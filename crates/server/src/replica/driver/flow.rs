@@ -6,7 +6,7 @@ use crate::net::link::PeerLink;
 use crate::net::server::{PendingRequest, Responder};
 use crate::net::throttle::Throttle;
 use crate::replica::backpressure::{Arrival, WaitingRequests, size};
-use crate::replica::driver::{Driver, LOG_TARGET};
+use crate::replica::driver::Driver;
 use crate::replica::send_window::{SendWindow, WINDOW_MIN};
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Instance;
@@ -91,7 +91,7 @@ impl Driver {
         // A monitor in this process shows each refusal itself.
         if self.rounds.due.is_some() {
             let me = self.id();
-            let log = |more: &str| warn!(target: LOG_TARGET, "{me} refused a request: {why}{more}");
+            let log = |more: &str| warn!("{me} refused a request: {why}{more}");
             self.flow.refusal_log.log(log);
         }
     }

@@ -12,8 +12,6 @@ use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::time::Time;
 
-const LOG_TARGET: &str = "epaxos_tui::node::driver::monitors";
-
 /// The monitors in other processes, and what ends with them.
 #[derive(Debug, Default)]
 pub(super) struct Monitors {
@@ -138,12 +136,12 @@ impl Driver {
         match operation {
             UserOperation::SetConditions(new) if new.paused != was_paused => {
                 let change = if new.paused { "paused" } else { "resumed" };
-                warn!(target: LOG_TARGET, "{id} is {change} by monitor {by}");
+                warn!("{id} is {change} by monitor {by}");
             }
-            UserOperation::Wipe(_) => warn!(target: LOG_TARGET, "{id} is wiped by monitor {by}"),
-            UserOperation::Crash => warn!(target: LOG_TARGET, "{id} is crashed by monitor {by}"),
+            UserOperation::Wipe(_) => warn!("{id} is wiped by monitor {by}"),
+            UserOperation::Crash => warn!("{id} is crashed by monitor {by}"),
             UserOperation::Restart => {
-                warn!(target: LOG_TARGET, "{id} is restarted by monitor {by}");
+                warn!("{id} is restarted by monitor {by}");
             }
             _ => {}
         }
@@ -155,7 +153,7 @@ impl Driver {
         let owner = self.monitors.conditions_of.as_ref();
         let by = format!("a breakpoint of {}", title(owner));
         if owner.is_some() {
-            warn!(target: LOG_TARGET, "{} is paused by {by}", self.id());
+            warn!("{} is paused by {by}", self.id());
         }
         self.monitors.paused_by = Some(by.into());
     }
@@ -165,7 +163,7 @@ impl Driver {
         if !self.node.gate().conditions().paused
             && let Some(by) = self.monitors.paused_by.take()
         {
-            warn!(target: LOG_TARGET, "{} is no longer paused by {by}", self.id());
+            warn!("{} is no longer paused by {by}", self.id());
         }
     }
 
@@ -174,7 +172,7 @@ impl Driver {
         let (id, (has_conditions, has_crash)) = (self.id(), self.monitors.owned_by(name));
         let conditions = self.monitors.kept.clone();
         if has_conditions && conditions != *self.node.gate().conditions() {
-            warn!(target: LOG_TARGET, "{id} ends the pause and the faults of monitor {name}, which has vanished");
+            warn!("{id} ends the pause and the faults of monitor {name}, which has vanished");
             self.breakpoints.clear();
             self.execute(now, None, UserOperation::SetConditions(conditions.clone().into()))?;
             let by = format!("the loss of {name}").into();
@@ -185,7 +183,7 @@ impl Driver {
             }
         }
         if has_crash {
-            warn!(target: LOG_TARGET, "{id} restarts, because monitor {name} has crashed it and has vanished");
+            warn!("{id} restarts, because monitor {name} has crashed it and has vanished");
             self.execute(self.clock.now(), None, UserOperation::Restart)?;
         }
         Ok(())

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tracing::warn;
 
 use crate::net::reachability::PROBE_INTERVAL;
-use crate::replica::driver::{Driver, LOG_TARGET};
+use crate::replica::driver::Driver;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::time::Time;
 
@@ -63,7 +63,6 @@ impl Driver {
         }
         self.flow.takeover_log.log(|more| {
             warn!(
-                target: LOG_TARGET,
                 "the commands of {me} are being taken over by {peer}, because its commits take {latency:.1?}; \
                  if {me} is only busy or distant, raise --recover-after at all replicas{more}",
                 me = self.id()

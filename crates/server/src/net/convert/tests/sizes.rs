@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::net::limits::{BATCH_BYTES_MAX, BATCH_MAX, CONFLICTS_MAX, IDENTITY_MAX, MESSAGE_MAX};
-use epaxos_protocol::replica::BACKLOG_BYTES_MAX;
+use epaxos_protocol::thresholds::Threshold;
 
 const INSTANCE: InstanceId = InstanceId { replica: WRITER.me, slot: SLOT_LIMIT - 1 };
 const BALLOT: Ballot = Ballot { round: ROUND_LIMIT - 1, replica: READER.me };
@@ -61,7 +61,7 @@ fn a_reply_to_validate_keeps_all_conflicts_or_a_committed_one() {
     assert_eq!(transmit(reply(with_one_committed(102_000))), reply(vec![conflict(7, true)]));
 
     // An instance counts at least 768 bytes of the backlog.
-    assert!(CONFLICTS_MAX as u64 * 768 > BACKLOG_BYTES_MAX);
+    assert!(CONFLICTS_MAX as u64 * 768 > Threshold::BacklogBytes.default_value());
     let undecided = reply((0..CONFLICTS_MAX).map(|it| conflict(it, false)).collect());
     assert!(transmit(undecided.clone()) == undecided);
 }
