@@ -48,7 +48,7 @@ fn live(path: &Path) {
             resumes_snapshots: config.options.resumes_snapshots,
             reply_on: config.reply_on(),
             retention: config.options.retention,
-            ..ClusterOptions::new(config.replicas())
+            ..ClusterOptions::embedded(config.replicas())
         };
         start_live(&options, true).map_err(|error| error.to_string())
     };

@@ -39,7 +39,7 @@ impl InMemoryCluster {
     pub fn new(replicas: usize, options: impl Fn(Options) -> Options) -> Self {
         // Only the messages for commands count, so the replicas do not report their progress.
         let retention = Retention { gossip_every: u64::MAX, ..Retention::default() };
-        let defaults = |id| Options { retention, ..Options::new(id, replicas) };
+        let defaults = |id| Options { retention, ..Options::textbook(id, replicas) };
         let replica = |id| Replica::new(options(defaults(id)), Store::default());
         Self {
             replicas: ReplicaId::all(replicas).map(replica).collect(),

@@ -131,7 +131,7 @@ pub fn cluster_options(
             .map_err(|error| UsageError(format!("--threshold: {error}")))?,
         rules: Rules::with_unsafe_forgetting(behaviour.unsafe_forgetting),
         panic_at: behaviour.panic_at.clone(),
-        ..ClusterOptions::new(replicas.unwrap_or(default))
+        ..ClusterOptions::embedded(replicas.unwrap_or(default))
     })
 }
 

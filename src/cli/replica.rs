@@ -1,6 +1,5 @@
 //! `epaxos-tui replica`: runs one replica as a process.
 
-mod memory;
 mod printer;
 
 use std::io::Write;
@@ -27,7 +26,6 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::counters::Counters;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_server::admission::{MembershipStatus, RejectionReporter};
 use epaxos_server::net::listen::wait_for_name;
 use epaxos_server::replica::event_throttle::Subscriber;
@@ -46,7 +44,7 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     let config = read_config(config, arguments.first.replicas)?;
     let (id, endpoints) = place(arguments, config.addresses())?;
     let replicas = endpoints.len();
-    let options = options(arguments, &endpoints)?;
+    let mut options = options(arguments, &endpoints)?;
 
     let runtime = resources::runtime(resources::replica_files(replicas))?;
     let interrupt = Interrupt::listen()?;
@@ -65,6 +63,7 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     let (reports, mut inbox) = mpsc::unbounded_channel();
     let output = log.clone();
     let tell = RejectionReporter::new(move |sentence| output.print(format!("{sentence}\n"), 1));
+    options.on_rejection = Some(tell);
     let handle = runtime.handle();
     if host.listen.is_none()
         && !runtime.block_on(wait_for_own_name(id, &endpoints, &log, &interrupt))
@@ -75,7 +74,7 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
         return Ok(());
     }
     let counting = Subscriber { reads_states: false, ..reports.into() };
-    let replica = Standalone::start_with_callback(&options, id, Some(counting), tell, handle)
+    let replica = Standalone::start(&options, id, Some(counting), handle)
         .map_err(|error| with_way_back(id, error))?;
     announce(id, &replica, host, options.access == AccessPolicy::Everyone, &runtime, &log)?;
     #[cfg(feature = "otlp")]
@@ -184,17 +183,15 @@ fn options(arguments: &ReplicaArguments, endpoints: &[String]) -> anyhow::Result
                       real clients";
         return Err(UsageError(reason.to_owned()).into());
     }
+    let defaults = ClusterOptions::new(endpoints.len());
     Ok(ClusterOptions {
         endpoints: Some(endpoints.to_vec()),
         join: arguments.join,
         data: data.clone(),
-        max_store_bytes: arguments
-            .max_store_bytes
-            .map(|size| size.0)
-            .or_else(memory::default_quota),
+        max_store_bytes: arguments.max_store_bytes.map(|size| size.0).or(defaults.max_store_bytes),
         paused: *paused,
-        hold_after: behaviour.hold_after(Some(HOLD_AFTER)),
-        resumes_snapshots: true,
+        hold_after: behaviour.hold_after(defaults.hold_after),
+        resumes_snapshots: defaults.resumes_snapshots,
         listen: host.listen.clone(),
         access: host.access()?,
         ..cluster_options(Some(endpoints.len()), endpoints.len(), behaviour)?
@@ -293,4 +290,29 @@ fn counters_json(id: ReplicaId, counters: &Counters, replica: &Standalone, lost:
     json["bounds"] = usage.into();
     json["lines_lost"] = json!(lost);
     json
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+    use crate::cli::arguments::{Arguments, CliCommand};
+
+    #[test]
+    fn the_library_has_the_defaults_of_the_command() {
+        let words = "epaxos-tui replica --id 0 --config config.json".split(' ');
+        let Some(CliCommand::Replica(arguments)) = Arguments::parse_from(words).command else {
+            panic!("another command");
+        };
+        let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).to_vec();
+        let of_command = options(&arguments, &endpoints).unwrap();
+        assert_eq!(
+            of_command,
+            ClusterOptions { endpoints: Some(endpoints), ..ClusterOptions::new(3) }
+        );
+        assert!(
+            of_command.batch && of_command.hold_after.is_some() && of_command.resumes_snapshots
+        );
+    }
 }

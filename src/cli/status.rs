@@ -59,7 +59,8 @@ impl Row {
             Ok(Health::Failed(reason)) => ("failed", Some(reason.to_string())),
             Err(reason) => ("unreachable", Some(reason.clone())),
         };
-        let (version, figures) = answer.map(|it| (it.version, it.figures)).unwrap_or_default();
+        let (version, figures) =
+            answer.map(|it| (Some(it.version), it.figures)).unwrap_or_default();
         Self { id, address, health, reason, version, figures }
     }
 

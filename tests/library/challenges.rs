@@ -249,7 +249,7 @@ fn a_removed_rule_is_recorded_and_stays_in_the_simulator() {
             rules: removed.rules(),
             endpoints: Some(vec!["127.0.0.1:0".to_owned(); 3]),
             data: Some(folder.path().join("data")),
-            ..ClusterOptions::new(3)
+            ..ClusterOptions::embedded(3)
         };
         let error = Standalone::start(&options, ReplicaId(0), None, runtime.handle()).err();
         assert!(error.unwrap().to_string().ends_with(&removed.refusal()));

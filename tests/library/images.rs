@@ -158,7 +158,7 @@ fn an_impossible_image_is_refused_with_the_reason() {
         let has_attempt = image.running.iter().any(|it| !it.attempts.is_empty());
         busy = busy.take().or(has_attempt.then_some(image));
     });
-    let (busy, options) = (busy.unwrap(), Options::new(ReplicaId(0), run.config().replicas()));
+    let (busy, options) = (busy.unwrap(), Options::textbook(ReplicaId(0), run.config().replicas()));
     let refusal = |change: fn(&mut ReplicaImage)| {
         let mut image = busy.clone();
         change(&mut image);

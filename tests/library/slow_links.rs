@@ -36,7 +36,8 @@ impl Network {
     /// Fills a store with `megabytes`, and then starts the late replica for the first time.
     fn new(megabytes: u64, resumes_snapshots: bool) -> Self {
         let replica = |id| {
-            let mut options = Options { resumes_snapshots, observed: false, ..Options::new(id, 3) };
+            let mut options =
+                Options { resumes_snapshots, observed: false, ..Options::textbook(id, 3) };
             let retention = &mut options.retention;
             (retention.gossip_bytes, retention.retain_bytes, retention.max_lag_bytes) =
                 (MB / 4, MB, 2 * MB);

@@ -52,12 +52,16 @@ impl Sites {
             quorum_order: QuorumOrder::Nearest,
             hold_after: Some(HOLD_AFTER),
             batch: batch != BatchLimits::NONE,
-            ..ClusterOptions::new(5)
+            ..ClusterOptions::embedded(5)
         };
         let config = cluster.config(vec![String::new(); 5]).unwrap();
         let node = |id| {
             let host = Restartable::new(Options { observed, ..config.options.of_replica(id) });
-            Node::new(host, OpenGate::default(), NodeOptions { batch, ..NodeOptions::default() })
+            Node::new(
+                host,
+                OpenGate::default(),
+                NodeOptions { batch, unattended: false, ..NodeOptions::default() },
+            )
         };
         Self {
             nodes: ReplicaId::all(5).map(node).collect(),

@@ -20,7 +20,7 @@ fn five_sites(hold_after: Option<NonZeroU64>) -> ClusterOptions {
         topology: Some(named("revisited-5").unwrap().into()),
         quorum_order: QuorumOrder::Nearest,
         hold_after,
-        ..ClusterOptions::new(5)
+        ..ClusterOptions::embedded(5)
     }
 }
 
@@ -92,7 +92,10 @@ fn long_without_conflicts_nothing_is_held() {
 fn long_random_loads_make_progress_and_show_the_livelock_without_holding() {
     let check = |hold_after, seed| {
         let replicas = [3, 5, 7][usize::try_from(seed).unwrap() % 3];
-        check_steady_load(&Options { hold_after, ..Options::new(ReplicaId(0), replicas) }, seed)
+        check_steady_load(
+            &Options { hold_after, ..Options::textbook(ReplicaId(0), replicas) },
+            seed,
+        )
     };
     for seed in 0..24 {
         assert_eq!(check(Some(HOLD_AFTER), seed), Ok(()), "seed {seed}");
@@ -105,15 +108,18 @@ fn long_random_loads_make_progress_and_show_the_livelock_without_holding() {
 #[test]
 fn the_commands_of_one_key_do_not_starve_behind_those_of_others() {
     let (thrifty, hold_after) = (false, NonZeroU64::new(1));
-    let options = Options { thrifty, hold_after, ..Options::new(ReplicaId(0), 9) };
+    let options = Options { thrifty, hold_after, ..Options::textbook(ReplicaId(0), 9) };
     assert_eq!(check_steady_load(&options, 9_033), Ok(()));
 }
 
 #[test]
 fn the_clients_of_the_others_hardly_notice_a_dead_replica() {
     for (replicas, seed) in sample([3, 5, 7].into_iter().cycle().zip(0..12)) {
-        let options =
-            ClusterOptions { hold_after: Some(HOLD_AFTER), seed, ..ClusterOptions::new(replicas) };
+        let options = ClusterOptions {
+            hold_after: Some(HOLD_AFTER),
+            seed,
+            ..ClusterOptions::embedded(replicas)
+        };
         let mut conditions = options.network_conditions();
         let delay = epaxos_core::observe::links::Delay::fixed(Duration::from_millis(1));
         conditions.link_delays.set(None, delay);

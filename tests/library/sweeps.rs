@@ -4,7 +4,6 @@ use std::collections::VecDeque;
 
 use epaxos_core::sim::plan::Plan;
 use epaxos_protocol::command::{Command, Payload, RequestId, Transaction};
-use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{DurableStore, StoredState};
 use epaxos_protocol::rules::Rules;
@@ -25,14 +24,12 @@ impl Requester for Caller {}
 struct Trio(Vec<Node<Caller>>);
 
 impl Trio {
-    fn new(permits_sweeps: bool) -> Self {
+    fn new() -> Self {
         let thresholds = Thresholds::from_named([("swept-records", THRESHOLD)]).unwrap();
         let node = |id| {
             let host =
                 Restartable::new(Options { observed: false, thresholds, ..Options::new(id, 3) });
-            let mut node = Node::new(host, OpenGate::default(), NodeOptions::default());
-            node.permit_sweeps(permits_sweeps);
-            node
+            Node::new(host, OpenGate::default(), NodeOptions::default())
         };
         Self(ReplicaId::all(3).map(node).collect())
     }
@@ -81,7 +78,7 @@ impl Trio {
 #[test]
 #[ignore = "long"]
 fn long_deleted_keys_leave_few_records_and_no_write_takes_effect_twice() {
-    let mut trio = Trio::new(true);
+    let mut trio = Trio::new();
     assert_eq!(trio.put(0), Outcome::Written);
     for key in 1..=1500 {
         assert_eq!((trio.put(key), trio.delete(key)), (Outcome::Written, Outcome::Written));
@@ -96,24 +93,21 @@ fn long_deleted_keys_leave_few_records_and_no_write_takes_effect_twice() {
     assert!(trio.0.iter().all(|node| node.host().replica().unwrap().machine().len() == 1));
 }
 
+/// The sweep has several slices, which no program has to ask for.
 #[test]
-fn the_first_sweep_needs_the_permission_of_the_host() {
-    let mut trio = Trio::new(false);
-    let fill = |trio: &mut Trio, keys: std::ops::Range<u64>| {
-        keys.for_each(|key| _ = (trio.put(key), trio.delete(key)));
-        trio.records().len()
-    };
-    assert_eq!(fill(&mut trio, 0..100), 100);
-    trio.0[2].permit_sweeps(true);
-    fill(&mut trio, 100..101);
-    trio.0[2].permit_sweeps(false);
-    assert!(fill(&mut trio, 101..200) < 50);
+fn a_node_with_the_default_options_sweeps_again_and_again() {
+    let mut trio = Trio::new();
+    for key in 0..200 {
+        assert_eq!((trio.put(key), trio.delete(key)), (Outcome::Written, Outcome::Written));
+        assert!(trio.0.iter().all(|node| !node.is_sweeping()), "after {key}");
+    }
+    assert!(trio.records().len() < 50);
 }
 
 /// Otherwise a replica that has forgotten the sweep would propose another `seq` than its acceptors.
 #[test]
 fn a_write_depends_on_a_sweep_but_keeps_its_seq() {
-    let mut trio = Trio::new(false);
+    let mut trio = Trio::new();
     trio.send(None, Operation::delete(""));
     trio.put(0);
     let (_, put) = trio.0[0].host().durable().instances.iter().last().unwrap();
@@ -326,7 +320,7 @@ fn the_estimate_of_the_records_is_close_to_their_memory() {
             }
         });
         let state = StoredState { store: store.0, ..StoredState::new(ReplicaId(0), 3) };
-        let mut host = Restartable::stored(Options::new(ReplicaId(0), 3), state);
+        let mut host = Restartable::stored(Options::textbook(ReplicaId(0), 3), state);
         host.restart(Time(0), &mut Vec::new());
         let estimate = i64::try_from(host.replica().unwrap().long_record_bytes()).unwrap();
         let percent = 100 * estimate / measured.bytes_current;
@@ -342,7 +336,7 @@ fn each_write_of_a_long_record_counts_as_an_item_to_copy() {
         store.write("ann", number, Operation::put(&(number % 10).to_string(), "v"));
     }
     let state = StoredState { store: store.0, ..StoredState::new(ReplicaId(0), 3) };
-    let mut host = Restartable::stored(Options::new(ReplicaId(0), 3), state);
+    let mut host = Restartable::stored(Options::textbook(ReplicaId(0), 3), state);
     host.restart(Time(0), &mut Vec::new());
     let items = host.replica().unwrap().journaled_items();
     assert!((900..1200).contains(&items), "{items} items for 10 keys with 100 writes each");

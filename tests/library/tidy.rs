@@ -57,7 +57,7 @@ fn each_long_test_has_its_prefix() {
 /// Files outside `src/files` and `src/inbox` that open files themselves, with the reason.
 const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/interrupt.rs", "reads the state of the process from /proc"),
-    ("cli/replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
+    ("replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
     ("cli/resources.rs", "counts the open files of the process"),
     ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
     ("grade/submission/program.rs", "reads the first line of a program, which may be a binary"),

@@ -82,7 +82,7 @@ fn view_of_repeated_request() -> View {
         attributes,
         path: Path::Fast,
     };
-    let mut replica = Replica::new(Options::new(ReplicaId(0), 3), Store::default());
+    let mut replica = Replica::new(Options::textbook(ReplicaId(0), 3), Store::default());
     let mut view = View::new(ClusterConfig::new(3));
     for input in [
         Input::Propose(vec![command.clone()]),
@@ -145,7 +145,7 @@ fn view_of_lost_message() -> View {
 /// the missing decision anyway, and truncates it when all replicas have executed it.
 fn view_of_truncation() -> View {
     let retention = Retention { gossip_every: 1, retain: 0, ..Retention::default() };
-    let options = Options { retention, ..Options::new(ReplicaId(0), REPLICAS) };
+    let options = Options { retention, ..Options::textbook(ReplicaId(0), REPLICAS) };
     let mut replica = Replica::new(options, Store::default());
     let mut view = View::new(ClusterConfig::new(REPLICAS));
     let instance = InstanceId::new(ReplicaId(1), 0);

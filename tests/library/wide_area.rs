@@ -18,7 +18,7 @@ use crate::size::scaled;
 
 fn nearest(name: &str) -> ClusterOptions {
     let topology = named(name).unwrap();
-    let options = ClusterOptions::new(topology.sites.len());
+    let options = ClusterOptions::embedded(topology.sites.len());
     ClusterOptions {
         topology: Some(topology.into()),
         quorum_order: QuorumOrder::Nearest,

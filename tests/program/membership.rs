@@ -257,7 +257,7 @@ fn anonymous_requests_have_new_numbers_after_a_restart() {
 
     let test = ProcessCluster::stopped(3);
     let options =
-        ClusterOptions { endpoints: Some(test.ports.endpoints()), ..ClusterOptions::new(3) };
+        ClusterOptions { endpoints: Some(test.ports.endpoints()), ..ClusterOptions::embedded(3) };
     let mut numbers = Vec::new();
     for _ in 0..2 {
         let (reports, mut events) = tokio::sync::mpsc::unbounded_channel();

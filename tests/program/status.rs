@@ -3,10 +3,6 @@
 use assert_cmd::assert::Assert;
 use predicates::str::contains;
 use serde_json::{Value, json};
-use tokio::runtime::Runtime;
-use tonic::transport::Server;
-use tonic::transport::server::TcpIncoming;
-use tonic_health::ServingStatus::{NotServing, Serving};
 
 use crate::client::objects;
 use crate::support::process_cluster::ProcessCluster;
@@ -94,20 +90,4 @@ fn every_identity_may_ask() {
         }
     }
     cluster.command("status").assert().code(1).stdout(contains("R0 accepts only TLS connections"));
-}
-
-/// A replica of an earlier release has only the health service.
-#[test]
-fn a_replica_without_diagnostics_reports_its_readiness() {
-    let (cluster, runtime) = (ProcessCluster::stopped(3), Runtime::new().unwrap());
-    for (address, status) in cluster.ports.endpoints().iter().zip([Serving, Serving, NotServing]) {
-        let (reporter, service) = tonic_health::server::health_reporter();
-        runtime.block_on(reporter.set_service_status("epaxos.v1.Kv", status));
-        let listener = runtime.block_on(tokio::net::TcpListener::bind(address)).unwrap();
-        runtime.spawn(Server::builder().serve_with_incoming(service, TcpIncoming::from(listener)));
-    }
-    let rows = wait(&cluster, "", 3, |_| true);
-    let health: Vec<_> = rows.iter().map(|row| &row["health"]).collect();
-    assert_eq!(health, ["ready", "ready", "unready"]);
-    assert!(rows[0]["version"].is_null() && rows[0]["keys"].is_null(), "{rows:?}");
 }

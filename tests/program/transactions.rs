@@ -5,9 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use epaxos_protocol::command::{self, Listing, Operation, RequestId};
-use epaxos_server::net::client::{CallError, Connection};
-use futures::{StreamExt, stream};
+use futures::StreamExt;
 use tokio::runtime::Runtime;
 use tokio::time::{sleep, timeout};
 use tonic::transport::{Channel, Endpoint};
@@ -43,9 +41,7 @@ impl Client {
         &mut self,
         attempt: impl Fn(KvClient<Channel>) -> F,
     ) -> Result<T, Status> {
-        let is_final = |code| {
-            matches!(code, Code::Unimplemented | Code::FailedPrecondition | Code::InvalidArgument)
-        };
+        let is_final = |code| matches!(code, Code::FailedPrecondition | Code::InvalidArgument);
         let repeat = async {
             loop {
                 let replica = self.replicas[self.rng.usize(..self.replicas.len())].clone();
@@ -287,7 +283,7 @@ fn long_a_new_majority_serves_transactions_and_pages() {
 }
 
 #[test]
-fn an_upgraded_cluster_refuses_transactions_until_it_has_seen_all_replicas() {
+fn a_majority_with_migrated_folders_serves_transactions() {
     let (mut cluster, runtime) = (ProcessCluster::stopped(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let archive = released().join("e2cf38e/data.tar.gz");
@@ -295,35 +291,8 @@ fn an_upgraded_cluster_refuses_transactions_until_it_has_seen_all_replicas() {
         Command::new("tar").arg("-xf").arg(archive).current_dir(&cluster.folder).status();
     assert!(unpacked.unwrap().success());
     (0..2).for_each(|id| cluster.start_replica(id));
-    cluster.answer(0, &["put", "plain", "1"]);
-    let addresses = cluster.ports.endpoints();
-    let mut client = Client::new(&addresses[..1], 0);
-    runtime.block_on(async {
-        let status = client.swap("new", None, Some(1)).await.unwrap_err();
-        assert_eq!(status.code(), Code::Unimplemented);
-        assert!(status.message().contains("knew R2 with an earlier release"), "{status}");
-        let (connection, list) = (Connection::new(&addresses[0]).unwrap(), Listing::of("").into());
-        let batch = [Operation::put("new", "2"), list]
-            .map(|operation| command::Command { request: RequestId::named("ann", 1), operation });
-        let lists = stream::iter([(0, batch[1].operation.clone())]);
-        let refusals = [
-            connection.propose(&batch[1]).await.err(),
-            connection.propose_batch(&batch).await.err(),
-            connection.propose_stream(lists).await.unwrap().next().await.unwrap().err(),
-        ];
-        for refusal in refusals {
-            assert!(
-                matches!(&refusal, Some(CallError::Rejected(why)) if why.contains("R2")),
-                "{refusal:?}"
-            );
-        }
-    });
-    cluster.start_replica(2);
-    let page = wait_for("a list", || runtime.block_on(client.list("new", "", 0)).ok());
-    assert_eq!(page.entries, [], "the refused requests have no effect");
-    // A write reaches the disk after all that the replica has learned before.
-    cluster.answer(0, &["put", "plain", "2"]);
-    cluster.kill_all();
-    (0..2).for_each(|id| cluster.start_replica(id));
+    let mut client = Client::new(&cluster.ports.endpoints()[..1], 0);
     assert!(runtime.block_on(client.swap("new", None, Some(1))).unwrap());
+    cluster.start_replica(2);
+    assert!(cluster.answer(2, &["get", "new"]).contains("\"1\""));
 }

@@ -38,7 +38,7 @@ fn program() -> Command {
 
 /// Measures a cluster of three replicas once and checks the counts.
 async fn count_answers(call: CallMode, batch: bool) {
-    let options = ClusterOptions { batch, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { batch, ..ClusterOptions::embedded(3) };
     let cluster = start_embedded(&options, None).expect("ports are free");
     let load = load(call, closed(30), Limit::Count(500));
     let target = BenchmarkTarget::Embedded(cluster);
@@ -80,7 +80,7 @@ fn long_the_load_does_not_wait_for_commands_due_after_its_end() {
 }
 
 async fn end_slow_loads() {
-    let cluster = start_embedded(&ClusterOptions::new(3), None).expect("ports");
+    let cluster = start_embedded(&ClusterOptions::embedded(3), None).expect("ports");
     let hour = Pace::InFlight { max: 3, think: Duration::from_hours(1) };
     // The first command is due at once, the next ones at intervals of half an hour.
     let rate = Pace::Rate(3.0 / 1_800.0);
@@ -102,7 +102,7 @@ async fn end_slow_loads() {
 
 /// Pauses a cluster for 700 ms during a load. The load ends after this many further answers.
 async fn sample_with_a_pause(pace: Pace, answers: u64) -> Sample {
-    let cluster = start_embedded(&ClusterOptions::new(3), None).expect("ports");
+    let cluster = start_embedded(&ClusterOptions::embedded(3), None).expect("ports");
     let endpoints = cluster.config().endpoints.clone();
     let load = load(CallMode::Stream, pace, Limit::Time(TIMEOUT));
     let progress = Arc::new(Progress::default());

@@ -69,7 +69,7 @@ fn replica_process() {
     let id = ReplicaId(env::var("ID").unwrap().parse().unwrap());
     let endpoints = Some(config.addresses());
     let options =
-        ClusterOptions { rules, endpoints, ..ClusterOptions::new(config.endpoints.len()) };
+        ClusterOptions { rules, endpoints, ..ClusterOptions::embedded(config.endpoints.len()) };
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _replica = Standalone::start(&options, id, None, runtime.handle()).unwrap();
     // Until the caller ends the process.

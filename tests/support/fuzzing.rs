@@ -99,7 +99,7 @@ pub fn data_files(input: &[u8]) -> bool {
             }
         }
     }
-    let options = Options::new(owner.replica, owner.replicas);
+    let options = Options::textbook(owner.replica, owner.replicas);
     let Ok(storage) = ReplicaStorage::on_media(media, owner) else { return false };
     let (Ok(state), Ok(_)) = (storage.load(&options), storage.peers()) else { return false };
     storage.starts().add_own(0);

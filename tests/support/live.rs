@@ -26,7 +26,7 @@ use super::waiting::wait_for;
 /// Returns the options for many commands without a crash. On a busy machine, they would outlast the recovery timer,
 /// and their recoveries would multiply the work.
 pub fn without_recovery(replicas: usize) -> ClusterOptions {
-    ClusterOptions { recover_after: None, ..ClusterOptions::new(replicas) }
+    ClusterOptions { recover_after: None, ..ClusterOptions::embedded(replicas) }
 }
 
 /// Starts replicas that no monitor observes.

@@ -34,7 +34,7 @@ impl SmallCluster {
     /// Creates a cluster that retains at most `max_lag` commands for a lagging replica.
     pub fn with_max_lag(seed: u64, max_lag: u64) -> Self {
         let retention = Retention { gossip_every: 5, retain: 3, max_lag, ..Retention::default() };
-        let options = Options { retention, journaled: true, ..Options::new(ReplicaId(0), 3) };
+        let options = Options { retention, journaled: true, ..Options::textbook(ReplicaId(0), 3) };
         let endpoints = vec![String::new(); 3];
         let config =
             ClusterConfig { options: options.clone(), batch: false, endpoints, external: false };

@@ -165,7 +165,7 @@
 //! use epaxos_protocol::time::Time;
 //! use epaxos_protocol::kv::Store;
 //!
-//! let mut replica = Replica::new(Options::new(ReplicaId(0), 5), Store::default());
+//! let mut replica = Replica::new(Options::textbook(ReplicaId(0), 5), Store::default());
 //! let request = RequestId::named("alice", 1);
 //! let command = Command { request, operation: Operation::put("x", "1") };
 //! let mut out = Vec::new();

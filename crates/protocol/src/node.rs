@@ -59,7 +59,7 @@ use self::clients::Clients;
 use self::outbox::Outbox;
 use self::watch_queue::Watches;
 
-/// The options of a node, apart from those of its replica.
+/// The options of a node, apart from those of its replica. The defaults are those of a server.
 #[derive(Clone, Debug)]
 pub struct NodeOptions {
     /// The size up to which the node combines requests.
@@ -71,11 +71,27 @@ pub struct NodeOptions {
     pub first_request: u64,
     /// The key at which the replica panics once, for tests of crash handling.
     pub panic_key: Option<Key>,
+    /// Whether the replica follows the rules of a server while its gate is not paused. Only a program that must
+    /// repeat the steps of a script or a recording turns this off.
+    pub unattended: bool,
+    /// Whether the node proposes the sweeps that free the deduplication records of deleted keys.
+    pub proposes_sweeps: bool,
+    /// Whether the program spreads the work of a large sweep over time, with [`Node::continue_sweep`]. Otherwise
+    /// [`Node::advance`] does it when nothing else waits.
+    pub paces_sweeps: bool,
 }
 
 impl Default for NodeOptions {
     fn default() -> Self {
-        Self { batch: BatchLimits::NONE, first_message: 0, first_request: 0, panic_key: None }
+        Self {
+            batch: BatchLimits::SERVER,
+            first_message: 0,
+            first_request: 0,
+            panic_key: None,
+            unattended: true,
+            proposes_sweeps: true,
+            paces_sweeps: false,
+        }
     }
 }
 
@@ -90,15 +106,15 @@ pub struct Node<C, G = OpenGate> {
     clients: Clients<C>,
     watches: Watches,
     held_requests: u64,
-    /// Whether all replicas can execute sweeps.
-    permits_sweeps: bool,
+    proposes_sweeps: bool,
+    paces_sweeps: bool,
     /// The last sweep that this node has proposed.
     last_sweep: Option<Command>,
     /// The withheld instances on which a command of this node depends.
     pointed_out: Dependencies,
     /// Whether a joining replica may follow an epoch that names it.
     may_enter: bool,
-    /// See [`Node::leave_unattended`].
+    /// See [`NodeOptions::unattended`].
     may_be_unattended: bool,
     /// `None` if the replica has no journal, or the disk has failed.
     outbox: Option<Outbox>,
@@ -137,11 +153,12 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             clients: Clients::new(options.first_request),
             watches: Watches::default(),
             held_requests: 0,
-            permits_sweeps: false,
+            proposes_sweeps: options.proposes_sweeps,
+            paces_sweeps: options.paces_sweeps,
             last_sweep: None,
             pointed_out: Dependencies::NONE,
             may_enter: true,
-            may_be_unattended: false,
+            may_be_unattended: options.unattended,
             outbox,
             actions: VecDeque::new(),
             connected: ReplicaSet::default(),
@@ -204,6 +221,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             self.sweep(now, Command::sweep);
         } else if self.store_due().is_some_and(|due| due <= now || self.gate.is_paused()) {
             self.store();
+        } else if !self.paces_sweeps && self.is_sweeping() {
+            self.continue_sweep();
         } else {
             return false;
         }
@@ -385,7 +404,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.step(now, StepInput::Unreachable(peers));
     }
 
-    /// Lets the replica be [unattended](crate::replica::Options::is_unattended) while its gate is not paused.
+    /// Turns [`NodeOptions::unattended`] on in the middle of a run, as only a simulation can.
     #[doc(hidden)]
     pub fn leave_unattended(&mut self) {
         self.may_be_unattended = true;

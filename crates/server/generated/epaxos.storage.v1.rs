@@ -67,27 +67,6 @@ pub struct JournalSettings {
     #[prost(message, optional, tag = "5")]
     pub installation: ::core::option::Option<Installation>,
 }
-/// A further field of a JournalRecord. Like the settings, it is in the first record of each file. It is also in
-/// each record with starts, so the start of a program that does not know it clears it.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct JournalFeatures {
-    /// The known features of other replicas from now on. In other records, empty if they have not changed.
-    #[prost(message, repeated, tag = "7")]
-    pub peers: ::prost::alloc::vec::Vec<PeerFeatures>,
-}
-/// The features that another replica has named in its last handshake.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct PeerFeatures {
-    /// The number of the replica.
-    #[prost(uint32, tag = "1")]
-    pub replica: u32,
-    /// Its incarnation in an epoch: 16 bytes. Zero for a founder.
-    #[prost(bytes = "vec", tag = "2")]
-    pub holder: ::prost::alloc::vec::Vec<u8>,
-    /// The names of the features.
-    #[prost(string, repeated, tag = "3")]
-    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-}
 /// The starts of replicas; see the handshake in epaxos/v1/dispatch.proto.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct KnownStarts {
@@ -97,9 +76,6 @@ pub struct KnownStarts {
     /// For each replica, its last start that this one knows. 0 if it knows none.
     #[prost(fixed64, repeated, tag = "2")]
     pub peers: ::prost::alloc::vec::Vec<u64>,
-    /// The other replicas that have started with a program that has the feature "transactions".
-    #[prost(uint32, repeated, tag = "3")]
-    pub transacting: ::prost::alloc::vec::Vec<u32>,
     /// For each replica, the incarnation that has made the start in peers: 16 bytes. Zero or absent for a founder.
     #[prost(bytes = "vec", repeated, tag = "4")]
     pub holders: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,

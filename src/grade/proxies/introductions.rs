@@ -1,5 +1,6 @@
 //! The handshake of the proxies. Each proxy introduces itself as the replica that it stands for,
-//! with the incarnation of that replica and the endpoints in the configuration of the other
+//! with the incarnation and the features of that replica, and
+//! the endpoints in the configuration of the other
 //! replica. A replica without an incarnation need not support handshakes.
 
 use std::collections::BTreeMap;
@@ -8,14 +9,13 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::timeout;
-use tonic::metadata::{MetadataMap, MetadataValue};
+use tonic::metadata::{AsciiMetadataValue, MetadataMap};
 use tonic::{Code, Status};
 
 use crate::config::Endpoint;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_server::net::handshake::{
-    Admitted, AnswerError, Handshake, Hello, LogIncarnation, REJECTION, is_absent,
+    Admitted, AnswerError, Handshake, Hello, LogIncarnation, REJECTION, SUPPORTS, is_absent,
 };
 
 /// The identities that the replicas have reported.
@@ -31,8 +31,8 @@ struct Identities {
     incarnations: Vec<Option<LogIncarnation>>,
     /// Whether a replica connected without an incarnation.
     some_anonymous: bool,
-    /// The replicas that have said that they support transactions.
-    transacting: ReplicaSet,
+    /// The features that each replica has named.
+    features: Vec<Option<AsciiMetadataValue>>,
     /// The rejections of connections, by sender and receiver.
     rejections: BTreeMap<(ReplicaId, ReplicaId), Status>,
 }
@@ -44,7 +44,7 @@ impl Introductions {
         let (known, _) = watch::channel(Identities {
             incarnations: vec![None; configurations.len()],
             some_anonymous: false,
-            transacting: ReplicaSet::NONE,
+            features: vec![None; configurations.len()],
             rejections: BTreeMap::new(),
         });
         Self { configurations: configurations.iter().map(names).collect(), known }
@@ -92,11 +92,12 @@ impl ProxyHandshake {
         Hello { replica: self.me, endpoints, incarnation }
     }
 
-    /// Writes an introduction. It passes on the one feature that needs nothing else from a proxy.
+    /// Writes an introduction, with the features of the replica in place of those of this program.
     fn write(&self, hello: &Hello, metadata: &mut MetadataMap) {
         hello.write(metadata);
-        if self.introductions.known.borrow().transacting.contains(self.me) {
-            metadata.insert(SUPPORTS, MetadataValue::from_static(TRANSACTIONS));
+        metadata.remove(SUPPORTS);
+        if let Some(features) = &self.introductions.known.borrow().features[self.me.index()] {
+            metadata.insert(SUPPORTS, features.clone());
         }
     }
 
@@ -136,11 +137,8 @@ impl Handshake for ProxyHandshake {
         }
         let checked = self.hello(from, NO_INCARNATION).check(&them, None);
         checked.map_err(|rejection| Status::failed_precondition(rejection.to_string()))?;
-        let features = metadata.get(SUPPORTS).and_then(|features| features.to_str().ok());
         known.send_if_modified(|known| {
-            if features.is_some_and(|listed| listed.split(' ').any(|name| name == TRANSACTIONS)) {
-                known.transacting.insert(from);
-            }
+            known.features[from.index()] = metadata.get(SUPPORTS).cloned();
             let incarnation = &mut known.incarnations[from.index()];
             incarnation.replace(them.incarnation) != Some(them.incarnation)
         });
@@ -188,11 +186,6 @@ impl Handshake for ProxyHandshake {
         None
     }
 }
-
-/// The metadata key with the features of a replica.
-const SUPPORTS: &str = "epaxos-supports";
-
-const TRANSACTIONS: &str = "transactions";
 
 /// The incarnation of a replica that reports none.
 const NO_INCARNATION: LogIncarnation = LogIncarnation(0);

@@ -12,9 +12,7 @@ use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::{Commit, Message, PreAccept, SnapshotContent};
 use epaxos_protocol::replica::{CopyOrder, CopySize, Input, Options};
 use epaxos_protocol::time::Time;
-use epaxos_server::admission::{PeerAdmission, RejectionReporter};
 use epaxos_server::net::backup_file::{BackupError, BackupItem, BackupReader};
-use epaxos_server::net::handshake::{Handshake, Hello, LogIncarnation};
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use epaxos_server::storage::restore::restore;
@@ -28,7 +26,10 @@ const OWNER: StorageIdentity =
     StorageIdentity { replica: ReplicaId(0), replicas: 3, incarnation: 7 };
 
 fn host() -> Restartable<Store> {
-    Restartable::new(Options { journaled: true, ..Options::new(OWNER.replica, OWNER.replicas) })
+    Restartable::new(Options {
+        journaled: true,
+        ..Options::textbook(OWNER.replica, OWNER.replicas)
+    })
 }
 
 /// Delivers the commit or the proposal of an instance that depends on the previous slot.
@@ -110,7 +111,7 @@ fn a_folder_gives_the_commits_whose_order_is_known_and_counts_the_rest() {
 
 #[test]
 fn a_merged_checkpoint_keeps_the_swaps_of_restored_values() {
-    let (cluster, options) = (ProcessCluster::stopped(3), Options::new(OWNER.replica, 3));
+    let (cluster, options) = (ProcessCluster::stopped(3), Options::textbook(OWNER.replica, 3));
     restore(&cluster.data(), OWNER, 1, old_values(["a", "b", "c"]), || false).unwrap();
     let (mut host, mut storage) = (host(), ReplicaStorage::open(&cluster.data(), OWNER).unwrap());
     host.load(storage.load(&options).unwrap());
@@ -182,19 +183,4 @@ fn every_cut_and_every_changed_bit_is_named() {
     let later = b"epaxos-backup\n\x02\0\0\0";
     let later = [&later[..], &crc32fast::hash(later).to_le_bytes()].concat();
     assert!(matches!(verify(&later), Err(BackupError::Version(2))));
-}
-
-#[tokio::test]
-async fn a_replica_is_admitted_once_it_adopts_the_origin() {
-    let [member, empty] = [0, 1].map(|id| {
-        let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).into();
-        let hello = Hello { replica: ReplicaId(id), endpoints, incarnation: LogIncarnation(1) };
-        PeerAdmission::new(hello, RejectionReporter::default())
-    });
-    member.adopt_origin(Some(7));
-    for origin in [None, Some(8), Some(7)] {
-        empty.adopt_origin(origin);
-        let admitted = member.admit(&empty.introduce(ReplicaId(0)).await).await;
-        assert_eq!(admitted.is_ok(), origin == Some(7));
-    }
 }

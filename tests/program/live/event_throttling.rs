@@ -102,7 +102,7 @@ fn start_monitored(limit: u64) -> (EmbeddedCluster, TestMonitor) {
     let backlog = subscriber.backlog.clone();
     backlog.set_limit(limit);
     let retention = Retention { gossip_every: 500, retain: 100, ..Retention::default() };
-    let options = ClusterOptions { retention, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { retention, ..ClusterOptions::embedded(3) };
     let cluster = start_embedded(&options, Some(subscriber)).expect("free ports");
     let config = cluster.config().clone();
     let checker = Checker::new(config.options.quorums, config.reply_on());
@@ -215,7 +215,7 @@ async fn long_a_subscriber_without_a_backlog_receives_every_event() {
     let (cluster, mut monitor) = start_monitored(500);
     cluster.shutdown().await;
     let (reports, received_reports) = mpsc::unbounded_channel();
-    let options = ClusterOptions::new(3);
+    let options = ClusterOptions::embedded(3);
     let cluster = start_embedded(&options, Some(reports.into())).expect("ports");
     monitor.reports = received_reports;
     monitor.view = View::new(cluster.config().clone());

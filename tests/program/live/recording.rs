@@ -220,7 +220,7 @@ fn record_live(options: &ClusterOptions, script: &str) -> String {
 #[test]
 #[ignore = "long"]
 fn long_the_simulator_reproduces_a_live_run_with_crashes() {
-    let options = ClusterOptions::new(5);
+    let options = ClusterOptions::embedded(5);
     let script = "loss 5\nburst 200 keys=5 conflict=40\ncrash R1\nburst 100 conflict=50\nsettle\n\
                   restart R1\ndup 10\ndelay 0ms..3ms\nburst 200 conflict=30\nsleep 400ms\ncrash R4\n\
                   put x 1 @R0\nwake R2\nrestart R4\nheal\nsettle";
@@ -237,7 +237,7 @@ fn long_the_simulator_reproduces_a_live_run_with_crashes() {
 #[test]
 fn the_simulator_reproduces_a_live_run_with_a_load() {
     let script = "load 200/s conflict=50\nsleep 300ms\ncrash R1\nput x 1\nsleep 300ms\nsettle";
-    let text = record_live(&ClusterOptions::new(3), script);
+    let text = record_live(&ClusterOptions::embedded(3), script);
     assert!(text.contains(r#""client":"load""#), "{text}");
     let mut recorded = Recorded::read(&text).expect("a recording");
     assert_eq!((recorded.damage.clone(), recorded.verify()), (None, Ok(())));
@@ -248,7 +248,7 @@ fn the_simulator_reproduces_a_live_run_with_a_load() {
 fn the_simulator_reproduces_a_live_run_with_a_panic() {
     let options = ClusterOptions {
         panic_at: Some((epaxos_protocol::id::ReplicaId(2), "boom".into())),
-        ..ClusterOptions::new(3)
+        ..ClusterOptions::embedded(3)
     };
     let text = record_live(
         &options,

@@ -22,7 +22,7 @@ use crate::support::live::{record, start_live};
 fn start(folder: &Path, replicas: usize) -> Result<LiveCluster, StartError> {
     let data = Some(folder.to_owned());
     // Leaders ask all replicas, because one of them may be down.
-    let options = ClusterOptions { data, thrifty: false, ..ClusterOptions::new(replicas) };
+    let options = ClusterOptions { data, thrifty: false, ..ClusterOptions::embedded(replicas) };
     start_live(&options, false)
 }
 

@@ -17,7 +17,7 @@ use crate::support::live::{record, start_live};
 #[test]
 fn a_live_cluster_sweeps_and_its_run_is_reproducible() {
     let thresholds = Thresholds::from_named([("swept-records", 4)]).unwrap();
-    let options = ClusterOptions { thresholds, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { thresholds, ..ClusterOptions::embedded(3) };
     let mut cluster = start_live(&options, false).expect("free ports");
     let run_tree = record(&mut cluster);
     let mut session = Session::default();

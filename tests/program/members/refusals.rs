@@ -9,7 +9,6 @@ use epaxos_server::net::members::{MembersError, change};
 use predicates::str::contains;
 
 use super::Changing;
-use crate::support::processes::Process;
 use crate::support::waiting::wait_for;
 
 impl Changing {
@@ -92,26 +91,5 @@ fn a_copy_from_before_the_admission_is_an_old_copy() {
     );
     cluster.hosts.kill(5);
     cluster.launch(2, 2, "config.json", "");
-    cluster.check_store(2);
-}
-
-/// `EARLIER=PROGRAM cargo test --test program -- --ignored earlier_release`
-#[test]
-#[ignore = "needs the program of an earlier release"]
-fn a_member_with_an_earlier_release_prevents_a_change() {
-    let mut cluster = Changing::stopped();
-    let (earlier, disk) = (["sh", "-c", "shift; exec \"$EARLIER\" \"$@\"", "sh"], cluster.disk(1));
-    let data = ["--data".as_ref(), disk.as_os_str()];
-    cluster.hosts.processes[1] =
-        Some(Process::start_with(&earlier, 1, &cluster.hosts.config, &data));
-    cluster.launch(0, 0, "config.json", "");
-    cluster.launch(2, 2, "config.json", "--join");
-    let reason = "R1 runs a release that cannot take part";
-    cluster.process(2).wait_for_line(reason);
-    cluster.hosts.answer(1, &["put", "x", "kept"]);
-    cluster.check_refusal("replace R2", reason);
-    cluster.launch(1, 1, "config.json", "");
-    assert_eq!(cluster.state(1, 1).unwrap().founders.0[2], None);
-    cluster.run("members replace R2").success();
     cluster.check_store(2);
 }

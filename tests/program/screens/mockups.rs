@@ -42,7 +42,7 @@ struct Monitor {
 
 impl Monitor {
     fn start() -> Self {
-        let options = ClusterOptions { thrifty: false, ..ClusterOptions::new(5) };
+        let options = ClusterOptions { thrifty: false, ..ClusterOptions::embedded(5) };
         let cluster = start_live(&options, true).expect("free ports");
         let endpoints = (0..5).map(|index| format!("127.0.0.1:{}", 50_051 + index)).collect();
         let config = ClusterConfig { endpoints, ..cluster.view().config.clone() };

@@ -32,7 +32,7 @@ impl ClusterConfig {
     /// Returns the default configuration of a simulated cluster of `replicas`.
     pub fn new(replicas: usize) -> Self {
         Self {
-            options: Options::new(ReplicaId(0), replicas),
+            options: Options::textbook(ReplicaId(0), replicas),
             batch: false,
             endpoints: Vec::new(),
             external: false,

@@ -86,7 +86,7 @@ impl SmallCluster {
         };
         let proposals = proposals.into_iter().map(|(at, operation)| (ReplicaId(at), operation));
         Self {
-            options: Options { timeouts, ..Options::new(ReplicaId(0), replicas) },
+            options: Options { timeouts, ..Options::textbook(ReplicaId(0), replicas) },
             proposals: proposals.collect(),
             may_lose: None,
             lost: Vec::new(),

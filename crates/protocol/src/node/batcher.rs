@@ -34,6 +34,9 @@ pub struct BatchLimits {
 impl BatchLimits {
     /// The node combines no requests.
     pub const NONE: Self = Self { commands: 0, bytes: 0 };
+
+    /// The largest batch that a server proposes or accepts.
+    pub const SERVER: Self = Self { commands: 1024, bytes: 8 << 20 };
 }
 
 /// Whether a request is in the instance of the request before it.

@@ -9,12 +9,6 @@ use crate::thresholds::Threshold;
 use crate::time::Time;
 
 impl<C: Requester, G: MessageGate> Node<C, G> {
-    /// Sets whether all replicas can execute sweeps. Without this, the node proposes none unless its
-    /// store shows an earlier one, and the records of deleted keys stay.
-    pub fn permit_sweeps(&mut self, is_permitted: bool) {
-        self.permits_sweeps = is_permitted;
-    }
-
     /// A sweep reads all records. It waits until about half of the unmarked ones belong to deleted keys, so
     /// it adds a constant cost to each deletion. Its execution ends this condition.
     pub(super) fn needs_sweep(&self) -> bool {
@@ -23,7 +17,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         // Each replica waits a little longer than the one before it, so that usually one proposes.
         let spare = threshold + threshold * self.id().index() as u64 / 4;
         replica.unmarked_records() as u64 > 2 * replica.machine().len() as u64 + spare
-            && (self.permits_sweeps || replica.has_swept())
+            && self.proposes_sweeps
             && self.can_sweep()
     }
 
@@ -42,7 +36,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.host().replica().is_some_and(Replica::is_sweeping)
     }
 
-    /// Does a bounded part of the work that a sweep has left in an [unattended](Node::leave_unattended) replica.
+    /// Does a bounded part of the work that a sweep has left in an [unattended](super::NodeOptions::unattended) replica.
     #[doc(hidden)]
     pub fn continue_sweep(&mut self) {
         if let Some(replica) = self.stepper.host.replica_mut() {

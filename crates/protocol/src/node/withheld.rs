@@ -12,7 +12,7 @@ use crate::time::Time;
 
 impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Proposes a transaction without an effect that interferes with the next withheld instance, if there is one.
-    /// Call this from time to time, if all replicas can execute transactions.
+    /// Call this from time to time.
     #[doc(hidden)]
     pub fn point_out_withheld(&mut self, now: Time) {
         let Some(replica) = self.host().replica().filter(|_| self.check_leads().is_ok()) else {

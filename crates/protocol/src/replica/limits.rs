@@ -242,7 +242,7 @@ mod tests {
 
     /// Returns R0 of three replicas, with an empty log.
     fn replica() -> Replica<Store> {
-        Replica::new(Options::new(ReplicaId(0), 3), Store::default())
+        Replica::new(Options::textbook(ReplicaId(0), 3), Store::default())
     }
 
     fn receive(replica: &mut Replica<Store>, from: ReplicaId, message: Message) -> Vec<Output> {

@@ -94,7 +94,7 @@ mod tests {
     }
 
     fn replica() -> Replica<Store> {
-        Replica::new(Options::new(ReplicaId(0), 3), Store::default())
+        Replica::new(Options::textbook(ReplicaId(0), 3), Store::default())
     }
 
     /// Runs a step and returns the instances about which the replica sends PreAccept or Recover.

@@ -112,11 +112,9 @@ pub struct Options {
     pub single_acceptor: bool,
     /// The number of own instances of a key that may wait in a conflict. The leader holds further
     /// commands of this key back. Without a limit, steady conflicts can keep them from ever executing.
-    /// [`HOLD_AFTER`] suits a server.
     #[serde(default)]
     pub hold_after: Option<NonZeroU64>,
-    /// Whether the transfer of a snapshot outlasts late parts, and the writes during it. A server should
-    /// set this.
+    /// Whether the transfer of a snapshot outlasts late parts, and the writes during it.
     #[serde(default)]
     pub resumes_snapshots: bool,
     /// When the replica answers clients.
@@ -185,8 +183,18 @@ impl Options {
         self.id.successors(self.quorums.replicas())
     }
 
-    /// Returns the default options of replica `id` in a cluster of `replicas`.
+    /// Returns the options of a server, for replica `id` in a cluster of `replicas`.
     pub fn new(id: ReplicaId, replicas: usize) -> Self {
+        Self {
+            hold_after: Some(HOLD_AFTER),
+            resumes_snapshots: true,
+            ..Self::textbook(id, replicas)
+        }
+    }
+
+    /// Returns the options of the monitor and of lessons, whose replicas hold no commands back and resume no
+    /// snapshots, as in the papers.
+    pub fn textbook(id: ReplicaId, replicas: usize) -> Self {
         Self {
             id,
             quorums: Quorums::new(replicas),

@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn a_replica_recovers_many_missed_instances_at_the_same_time() {
-        let options = Options::new(ReplicaId(2), 3);
+        let options = Options::textbook(ReplicaId(2), 3);
         let timeout = options.timeouts.recover.expect("recovery is on by default");
         let mut replica = Replica::new(options, Store::default());
         let (leader, slot) = (ReplicaId(0), 100);

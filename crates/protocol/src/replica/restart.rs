@@ -222,7 +222,7 @@ mod tests {
     /// decide the command, so the command conflicts with proposals that do not depend on it.
     #[test]
     fn a_proposal_stays_a_conflict_after_a_vote_for_a_no_op() {
-        let options = Options::new(ReplicaId(2), 5);
+        let options = Options::textbook(ReplicaId(2), 5);
         let mut replica = Replica::new(options.clone(), Store::default());
         let [one, other] = [0, 1].map(|replica| InstanceId::new(ReplicaId(replica), 0));
         let ballot = |replica| Ballot { round: 1, replica: ReplicaId(replica) };

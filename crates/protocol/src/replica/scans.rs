@@ -31,11 +31,6 @@ impl<M: StateMachine> Replica<M> {
         self.store.requests.remembered().unmarked()
     }
 
-    /// Returns whether the store shows that a sweep was executed.
-    pub(crate) fn has_swept(&self) -> bool {
-        self.store.requests.remembered().has_swept()
-    }
-
     /// Returns whether an executed sweep has work left. Only an [unattended](crate::replica::Options::is_unattended)
     /// replica leaves any. Until then, the sizes and the generation of its records may be earlier ones.
     #[doc(hidden)]

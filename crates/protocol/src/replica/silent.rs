@@ -94,7 +94,7 @@ mod tests {
     /// `count` commands fires. R1, R2 and R3 have replied; R4 has not.
     fn silent(count: u64) -> ReplicaSet {
         let leader = ReplicaId(0);
-        let mut replica = Replica::new(Options::new(leader, 7), Store::default());
+        let mut replica = Replica::new(Options::textbook(leader, 7), Store::default());
         let mut out = Vec::new();
         for number in 0..count {
             let operation = Operation::put(&format!("key-{number}"), "1");
@@ -134,7 +134,8 @@ mod tests {
         ];
         for takeover in takeovers {
             for (is_unattended, expected) in [(false, [1, 1]), (true, [1, 2])] {
-                let mut replica = Replica::new(Options::new(instance.replica, 3), Store::default());
+                let mut replica =
+                    Replica::new(Options::textbook(instance.replica, 3), Store::default());
                 replica.set_unattended(is_unattended);
                 let operation = Operation::put("x", "1");
                 let command = Command { request: RequestId::named("ann", 1), operation };

@@ -442,9 +442,6 @@ pub mod kv_client {
     /// existing keys, and puts that replace a value by one that is no longer. It accepts the latter from named
     /// clients until the records of their writes exceed the quota by a sixteenth.
     ///
-    /// UNIMPLEMENTED means that the replica has not proposed this call, because a replica of the cluster runs
-    /// a release that has only Put, Get and Delete. The message names that replica.
-    ///
     /// FAILED_PRECONDITION means that this call had no effect, and that the replica no longer knows
     /// whether an earlier call under the same identity and number had one. Repeating the call does not
     /// help. The message, and the metadata "epaxos-next-number", have a number that would do. If there was
@@ -775,9 +772,6 @@ pub mod kv_server {
     /// the client should go on repeating it. If its store is full, a replica still accepts gets, deletes of
     /// existing keys, and puts that replace a value by one that is no longer. It accepts the latter from named
     /// clients until the records of their writes exceed the quota by a sixteenth.
-    ///
-    /// UNIMPLEMENTED means that the replica has not proposed this call, because a replica of the cluster runs
-    /// a release that has only Put, Get and Delete. The message names that replica.
     ///
     /// FAILED_PRECONDITION means that this call had no effect, and that the replica no longer knows
     /// whether an earlier call under the same identity and number had one. Repeating the call does not

@@ -3,15 +3,13 @@
 use std::sync::Arc;
 
 use crate::admission::peers::{Peers, Stream};
-use crate::net::handshake::history::MEMBERS;
 use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 
 impl Peers {
     /// Records the state of a replica that a change has reached, and the latest endpoints that it knows.
-    /// Returns the peers with an earlier release. Their links must close before the next message.
-    pub fn follow(&mut self, own: Arc<Membership>, endpoints: &[String]) -> ReplicaSet {
+    pub fn follow(&mut self, own: Arc<Membership>, endpoints: &[String]) {
         if self.membership().incarnation != own.incarnation {
             // These were about the data that the replica has discarded.
             self.all.iter_mut().for_each(|peer| (peer.rejection, peer.knows_more) = (None, None));
@@ -21,7 +19,6 @@ impl Peers {
         }
         let before = ReplicaId::all(REPLICAS_MAX).map(|id| self.holder(id)).collect::<Vec<_>>();
         self.own = Some(own);
-        let mut earlier = ReplicaSet::NONE;
         for id in ReplicaId::all(REPLICAS_MAX) {
             let Some(them) = self.all[id.index()].answered.clone() else { continue };
             if self.holder(id) != before[id.index()] {
@@ -31,19 +28,9 @@ impl Peers {
                     self.waiting.remove(id);
                 }
                 self.learn_start(&them);
-                // The process at the successor's endpoint is the successor, even if it has answered before a wipe.
-                if self.holder(id) == Some(them.place().incarnation)
-                    || endpoints.get(id.index()) == them.hello.endpoints.get(id.index())
-                {
-                    self.learn_features(&them);
-                }
-            }
-            if !them.follows_changes() {
-                earlier.insert(id);
             }
         }
         self.end_former_streams();
-        earlier
     }
 
     /// Lets a joining replica take over the identity of the cluster of `by`, which has named it in an epoch.
@@ -90,23 +77,14 @@ impl Peers {
         (latest.place().epoch > epoch).then(|| latest.hello.endpoints[id.index()].clone())
     }
 
-    /// Returns a peer that cannot take part in a change. One that is down counts only if it is `kept`.
-    pub fn earlier_release(&self, kept: ReplicaSet) -> Option<ReplicaId> {
-        let lacks = |id| self.features_of(id).is_some_and(|names| !names.contains(MEMBERS));
-        ReplicaId::all(REPLICAS_MAX).find(|id| {
-            self.callers(*id).any(|it| !it.follows_changes())
-                || self.own.is_none() && kept.contains(*id) && lacks(*id)
-        })
-    }
-
-    /// Ends the streams of earlier releases, and of former members that no link reaches. They dial again,
+    /// Ends the streams of former members that no link reaches. They dial again,
     /// and the rejection tells them why.
     pub fn end_former_streams(&mut self) {
         let is_former = |peers: &Self, stream: &Stream| {
             let them = &stream.caller;
             let answered = &peers.all[them.hello.replica.index()].answered;
             let hears = answered.iter().any(|it| it.hello.incarnation == them.hello.incarnation);
-            !them.follows_changes() || !hears && peers.may_be_replaced(stream)
+            !hears && peers.may_be_replaced(stream)
         };
         if self.own.is_some() && !self.is_embedded {
             self.end_streams(is_former);

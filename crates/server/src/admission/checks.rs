@@ -5,9 +5,12 @@ use crate::net::handshake::Rejection;
 use crate::net::handshake::place::resembles;
 
 impl Peers {
-    /// Checks whether a peer belongs to the cluster, with its latest data.
+    /// Checks whether a peer has all features, and belongs to the cluster, with its latest data.
     pub fn check(&self, them: &Introduction) -> Result<(), Rejection> {
         let id = them.hello.replica;
+        if !them.lacks.is_empty() {
+            return Err(Rejection::Earlier(id, them.lacks.clone()));
+        }
         if self.own.is_none() && them.history.place.is_none() {
             self.check_configuration(them)?;
             self.check_cluster(them)?;
@@ -15,9 +18,6 @@ impl Peers {
         }
         if id == self.me.replica {
             return Err(Rejection::SameReplica(id));
-        }
-        if !them.follows_changes() {
-            return Err(Rejection::Earlier(id));
         }
         let (hello, roster) = (self.hello(), self.roster());
         if roster.is_empty() || them.history.roster.is_empty() {

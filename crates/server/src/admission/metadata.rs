@@ -7,9 +7,13 @@ use crate::admission::peers::{Introduction, NO_FOUNDER, Peers};
 use crate::admission::verdicts::{Objection, Refusal};
 use crate::net::handshake::history::{Footprint, PeerHistory, Roster};
 use crate::net::handshake::{
-    Hello, HelloError, KNOWN_AS, MOVED, REJECTION, REPLICAS, insert, known_as,
+    Hello, HelloError, KNOWN_AS, MOVED, REJECTION, insert, known_as, lacking_features,
 };
 use epaxos_protocol::id::ReplicaId;
+
+/// Metadata key: the other members, all of which must have transactions. During a rolling upgrade or a rollback, a
+/// peer of release e264324a would otherwise refuse transactions while a member is down.
+const TRANSACTING: &str = "epaxos-transacting";
 
 /// Reads the introduction that the replica `to` has received.
 pub(super) fn read(metadata: &MetadataMap, to: ReplicaId) -> Result<Introduction, HelloError> {
@@ -17,13 +21,14 @@ pub(super) fn read(metadata: &MetadataMap, to: ReplicaId) -> Result<Introduction
     let mut known = known_as(metadata)?;
     let is_denial = known.take_if(|it| *it == NO_FOUNDER && history.place.is_some()).is_some();
     let place = history.place.unwrap_or_default();
-    // An earlier release names only these two entries of its roster.
+    // The roster is optional, and other keys have these two of its entries.
     let Roster(roster) = &mut history.roster;
     roster[to.index()] = known.or(roster[to.index()]);
     if place.is_founder() {
         roster[hello.replica.index()] = Some(hello.incarnation);
     }
-    Ok(Introduction { hello, history, expects_no_founder: is_denial && !place.is_joining() })
+    let lacks = lacking_features(metadata)?;
+    Ok(Introduction { hello, history, lacks, expects_no_founder: is_denial && !place.is_joining() })
 }
 
 /// Returns the introduction of this replica. `footprint` is that of the receiver.
@@ -31,6 +36,9 @@ pub(super) fn write(peers: &Peers, footprint: Option<Footprint>) -> MetadataMap 
     let mut metadata = MetadataMap::new();
     peers.hello().write(&mut metadata);
     peers.history(footprint).write(peers.founders(), &mut metadata);
+    let others = peers.me.replica.successors(peers.me.endpoints.len());
+    let others: Vec<_> = others.map(|id| id.to_string()).collect();
+    insert(&mut metadata, TRANSACTING, &others.join(" "));
     metadata
 }
 
@@ -66,7 +74,6 @@ pub(super) fn objection(status: &Status, me: ReplicaId) -> Option<Objection> {
     Some(Objection {
         kind: kind.to_str().ok()?.to_owned(),
         reason: status.message().into(),
-        by: read(metadata, me).ok(),
-        replicas: metadata.get(REPLICAS).and_then(|it| it.to_str().ok()?.parse().ok()),
+        by: read(metadata, me).ok()?,
     })
 }

@@ -24,14 +24,13 @@
 
 mod changes;
 mod checks;
-mod features;
 mod metadata;
 mod peers;
 mod verdicts;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -42,10 +41,10 @@ use tonic::Status;
 use tonic::metadata::MetadataMap;
 use tracing::warn;
 
-use crate::admission::peers::{Effect, NoTransactions, Peers};
-use crate::net::handshake::history::{Footprint, KnownFeatures, Roster, Starts};
+use crate::admission::peers::{Effect, Peers};
+use crate::net::handshake::history::{Footprint, Roster, Starts};
 use crate::net::handshake::{Admitted, AnswerError, Handshake, Hello, LogIncarnation};
-use crate::net::trouble::TroubleKind;
+use crate::net::trouble::Trouble;
 use epaxos_protocol::epoch::{self, Membership};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -71,55 +70,38 @@ impl Default for RejectionReporter {
     }
 }
 
+/// A reporter equals only its clones.
+impl PartialEq for RejectionReporter {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for RejectionReporter {}
+
 impl fmt::Debug for RejectionReporter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("RejectionReporter")
     }
 }
 
-/// A callback that receives the known incarnations of all peers whenever one is added. A replica
-/// whose state survives its process must remember them as well.
-pub struct PeerRecorder(Box<dyn Fn(KnownIncarnations) + Send + Sync>);
-
 /// The known incarnations of peers.
 pub type KnownIncarnations = Vec<(ReplicaId, LogIncarnation)>;
 
-impl PeerRecorder {
-    /// Returns a recorder that calls `record`.
-    pub fn new(record: impl Fn(KnownIncarnations) + Send + Sync + 'static) -> Self {
-        Self(Box::new(record))
-    }
-}
-
-impl Default for PeerRecorder {
-    fn default() -> Self {
-        Self::new(|_| {})
-    }
-}
-
-impl fmt::Debug for PeerRecorder {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("PeerRecorder")
-    }
-}
-
-/// A callback that stores the known features of all peers.
-struct FeatureRecorder(Box<dyn Fn(KnownFeatures) + Send + Sync>);
-
-impl fmt::Debug for FeatureRecorder {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("FeatureRecorder")
-    }
-}
-
-/// What the handshakes need from a replica with a data folder.
+/// What the handshakes need from a replica with a data folder, to recognize lost data and old copies.
 pub struct StoredPast {
+    /// The stored incarnations of the peers.
+    pub peers: KnownIncarnations,
+    /// The stored starts, which end with the present one.
+    pub starts: Starts,
     /// The footprints of all replicas in the stored state, at the start.
     pub at_start: Vec<Footprint>,
     /// Returns the present footprints. `None` if the replica has stopped.
     pub footprints: Box<dyn Fn() -> BoxFuture<'static, Option<Vec<Footprint>>> + Send + Sync>,
+    /// Stores the known incarnations.
+    pub record_peers: Box<dyn Fn(KnownIncarnations) + Send + Sync>,
     /// Stores the known starts.
-    pub record: Box<dyn Fn(Starts) + Send + Sync>,
+    pub record_starts: Box<dyn Fn(Starts) + Send + Sync>,
 }
 
 impl fmt::Debug for StoredPast {
@@ -137,13 +119,11 @@ struct AdmissionState {
     identity: Hello,
     start: Instant,
     report: RejectionReporter,
-    record: PeerRecorder,
     peers: Mutex<Peers>,
     /// What ends each open stream, by its number.
     ends: Mutex<BTreeMap<u64, CancellationToken>>,
     /// `None` without a data folder.
-    stored: OnceLock<StoredPast>,
-    record_features: OnceLock<FeatureRecorder>,
+    stored: Option<StoredPast>,
     status: watch::Sender<MembershipStatus>,
     waiting: watch::Sender<ReplicaSet>,
 }
@@ -160,72 +140,33 @@ impl Drop for OpenStream {
 
 impl PeerAdmission {
     /// Returns the handshakes of a replica that identifies itself with `identity`.
-    pub fn new(identity: Hello, report: RejectionReporter) -> Self {
-        Self::with_known_peers(identity, report, &[], PeerRecorder::default())
-    }
-
-    /// Like [`PeerAdmission::new`], for a replica that knows the incarnations of these peers, and
-    /// records those that it learns.
-    pub fn with_known_peers(
-        identity: Hello,
-        report: RejectionReporter,
-        known: &[(ReplicaId, LogIncarnation)],
-        record: PeerRecorder,
-    ) -> Self {
+    pub fn new(identity: Hello, report: RejectionReporter, stored: Option<StoredPast>) -> Self {
+        let known = stored.as_ref().map_or(&[][..], |stored| &stored.peers);
+        let mut peers = Peers::new(identity.clone(), known);
+        if let Some(stored) = &stored {
+            peers.origin = stored.starts.origin;
+            peers.starts = Some(stored.starts.clone());
+            peers.at_start = stored.at_start.get(identity.replica.index()).copied();
+        }
         Self(Arc::new(AdmissionState {
-            peers: Peers::new(identity.clone(), known).into(),
+            peers: peers.into(),
             identity,
             start: Instant::now(),
             report,
-            record,
             ends: Mutex::default(),
-            stored: OnceLock::new(),
-            record_features: OnceLock::new(),
+            stored,
             status: watch::Sender::new(MembershipStatus::Member),
             waiting: watch::Sender::default(),
         }))
     }
 
-    /// Lets the handshakes recognize old copies of data folders. `starts` are on the disk, and end with the
-    /// present one. Call this once, before the first handshake.
-    pub fn compare_past(&self, starts: Starts, past: StoredPast) {
-        let mut peers = self.peers();
-        (peers.transacting, peers.origin) = (starts.transacting, starts.origin);
-        peers.starts = Some(starts);
-        peers.at_start = past.at_start.get(self.identity().replica.index()).copied();
-        self.0.stored.set(past).expect("a replica has one data folder");
-    }
-
-    /// Continues with the stored features of the peers, and records their changes. Call this once, before the first
-    /// handshake.
-    pub(crate) fn recall_features(
-        &self,
-        stored: KnownFeatures,
-        record: impl Fn(KnownFeatures) + Send + Sync + 'static,
-    ) {
-        self.peers().features = stored;
-        let recorder = FeatureRecorder(Box::new(record));
-        self.0.record_features.set(recorder).expect("a replica has one data folder");
-    }
-
-    /// Takes over and stores the origin of a cluster. Call this only for a replica that executes nothing
-    /// before it has installed a snapshot of that cluster.
-    pub fn adopt_origin(&self, origin: Option<u64>) {
-        self.decide(|peers| peers.set_origin(origin));
-    }
-
-    /// Returns the features of a peer. `None` before its first handshake.
-    pub fn features_of(&self, peer: ReplicaId) -> Option<Vec<String>> {
-        self.peers().features_of(peer).map(|names| names.iter().cloned().collect())
-    }
-
-    /// Returns whether each of these peers has named a feature.
-    pub(crate) fn all_support(
-        &self,
-        mut peers: impl Iterator<Item = ReplicaId>,
-        feature: &str,
-    ) -> bool {
-        peers.all(|peer| self.peers().supports(self.now(), peer, feature))
+    /// Returns why the other replicas reject this one. `None` if it takes part in the cluster.
+    pub(crate) fn trouble(&self) -> Option<Trouble> {
+        match &*self.0.status.borrow() {
+            MembershipStatus::Member => None,
+            MembershipStatus::Rejected(trouble) => Some(trouble.clone()),
+            MembershipStatus::Excluded(reason) => Some(Trouble::other(reason.clone())),
+        }
     }
 
     /// Excludes this replica from its cluster, for a reason of its own.
@@ -245,7 +186,7 @@ impl PeerAdmission {
 
     /// Returns the present footprints of all replicas. Empty without a data folder.
     async fn footprints(&self) -> Vec<Footprint> {
-        let Some(stored) = self.0.stored.get() else { return Vec::new() };
+        let Some(stored) = &self.0.stored else { return Vec::new() };
         (stored.footprints)().await.unwrap_or_default()
     }
 
@@ -268,13 +209,11 @@ impl PeerAdmission {
         for effect in peers.effects.drain(..) {
             match effect {
                 Effect::Report(sentence) => self.announce(&sentence),
-                Effect::Warn(sentence) => warn!("{sentence}"),
-                Effect::StorePeers(known) => (self.0.record.0)(known),
-                Effect::StoreStarts(starts) => {
-                    self.0.stored.get().inspect(|stored| (stored.record)(starts));
+                Effect::StorePeers(known) => {
+                    self.0.stored.as_ref().inspect(|stored| (stored.record_peers)(known));
                 }
-                Effect::StoreFeatures(features) => {
-                    self.0.record_features.get().inspect(|record| (record.0)(features));
+                Effect::StoreStarts(starts) => {
+                    self.0.stored.as_ref().inspect(|stored| (stored.record_starts)(starts));
                 }
                 Effect::EndStream(number) => {
                     self.ends().get(&number).inspect(|end| end.cancel());
@@ -298,7 +237,7 @@ impl PeerAdmission {
 
 /// For the event loop. `Peers` says what each method means.
 impl PeerAdmission {
-    /// Records that all peers run in this process, and so have the features of this program.
+    /// Records that all peers run in this process.
     pub(crate) fn set_embedded(&self) {
         self.peers().is_embedded = true;
     }
@@ -307,8 +246,8 @@ impl PeerAdmission {
         self.peers().is_embedded
     }
 
-    pub(crate) fn follow(&self, own: Arc<Membership>, endpoints: &[String]) -> ReplicaSet {
-        self.decide(|peers| peers.follow(own, endpoints))
+    pub(crate) fn follow(&self, own: Arc<Membership>, endpoints: &[String]) {
+        self.decide(|peers| peers.follow(own, endpoints));
     }
 
     pub(crate) fn enroll(&self, by: ReplicaId) -> Option<ReplicaSet> {
@@ -317,10 +256,6 @@ impl PeerAdmission {
 
     pub(crate) fn forget(&self, id: ReplicaId) {
         self.decide(|peers| peers.forget(id));
-    }
-
-    pub(crate) fn trouble_kind(&self, reason: &str) -> TroubleKind {
-        self.peers().trouble_kind(reason)
     }
 
     pub(crate) fn expire(&self) {
@@ -360,15 +295,6 @@ impl PeerAdmission {
     /// Returns the number of this start, or 0 without a data folder.
     pub(crate) fn start(&self) -> u64 {
         self.peers().starts.as_ref().and_then(|starts| starts.own.last().copied()).unwrap_or(0)
-    }
-
-    /// Whether the replica has left epoch 0. It then accepts only peers with all present features.
-    pub(crate) fn has_changed(&self) -> bool {
-        self.peers().place().epoch > 0
-    }
-
-    pub(crate) fn earlier_release(&self, kept: ReplicaSet) -> Option<ReplicaId> {
-        self.peers().earlier_release(kept)
     }
 
     /// Tells the user about a rejection, or about a change of the members.
@@ -433,20 +359,8 @@ impl Handshake for PeerAdmission {
         }
     }
 
-    fn check_transactions(&self) -> Result<(), Status> {
-        self.peers().check_transactions().map_err(|refusal| match refusal {
-            NoTransactions::Earlier(why) => Status::unimplemented(why),
-            NoTransactions::Unknown(why) => Status::unavailable(why),
-        })
-    }
-
     fn rejection(&self) -> Option<Arc<str>> {
-        match &*self.0.status.borrow() {
-            MembershipStatus::Member => None,
-            MembershipStatus::Rejected(reason) | MembershipStatus::Excluded(reason) => {
-                Some(reason.clone())
-            }
-        }
+        self.trouble().map(|trouble| trouble.reason)
     }
 }
 

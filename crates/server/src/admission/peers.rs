@@ -4,12 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::net::handshake::history::{
-    Footprint, KnownFeatures, MEMBERS, PeerHistory, Roster, Starts, features,
-};
+use crate::net::handshake::history::{Footprint, PeerHistory, Roster, Starts};
 use crate::net::handshake::place::Place;
 use crate::net::handshake::{Hello, LogIncarnation, Rejection};
-use crate::net::trouble::TroubleKind;
+use crate::net::trouble::{Trouble, TroubleKind};
 use epaxos_protocol::epoch::{self, Membership};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
@@ -21,7 +19,7 @@ pub enum MembershipStatus {
     /// The replica takes part in the cluster.
     Member,
     /// The replica does not take part, for this reason. It keeps dialling.
-    Rejected(Arc<str>),
+    Rejected(Trouble),
     /// The replica cannot take part any more, for this reason: a majority keeps rejecting it, or it
     /// cannot store its state.
     Excluded(Arc<str>),
@@ -32,6 +30,8 @@ pub enum MembershipStatus {
 pub(super) struct Introduction {
     pub hello: Hello,
     pub history: PeerHistory,
+    /// The features of this program that it lacks.
+    pub lacks: Vec<&'static str>,
     /// Whether its epoch has no founder with the ID of the receiver.
     pub expects_no_founder: bool,
 }
@@ -46,10 +46,6 @@ impl Introduction {
         (self.hello.replica, self.hello.incarnation)
             == (other.hello.replica, other.hello.incarnation)
             && self.history.starts.last() != other.history.starts.last()
-    }
-
-    pub fn follows_changes(&self) -> bool {
-        self.history.supports.contains(MEMBERS)
     }
 }
 
@@ -71,11 +67,9 @@ pub(super) struct Stream {
 pub(super) enum Effect {
     /// Tell the user about a rejection, or about its end.
     Report(String),
-    Warn(String),
     /// Store the roster, without the own entry.
     StorePeers(Vec<(ReplicaId, LogIncarnation)>),
     StoreStarts(Starts),
-    StoreFeatures(KnownFeatures),
     /// End the stream with this number.
     EndStream(u64),
 }
@@ -102,11 +96,6 @@ pub(super) struct Peers {
     pub origin: Option<u64>,
     /// Whether a peer was accepted since the start, so that messages may have left.
     pub has_spoken: bool,
-    pub features: KnownFeatures,
-    /// The peers that have named their features since the start.
-    pub met: ReplicaSet,
-    /// The peers that have the feature `TRANSACTIONS`, also by the word of others.
-    pub transacting: ReplicaSet,
     /// Whether all peers run in this process.
     pub is_embedded: bool,
     /// The open streams from peers.
@@ -130,8 +119,6 @@ pub(super) struct Peer {
     pub accepted: bool,
     /// The peer's rejection of this replica, until the peer accepts it.
     pub rejection: Option<PeerRejection>,
-    /// Its last introduction, also if it was rejected. An earlier release sends none with a rejection.
-    pub introduced: Option<Introduction>,
     /// Why this replica is outdated, or displaced, if this peer has shown that.
     pub knows_more: Option<Rejection>,
 }
@@ -146,18 +133,17 @@ pub(super) struct PeerRejection {
     /// Whether the peer has seen a second process with the same data.
     pub is_copy: bool,
     /// The process that has rejected this replica. Another one may run as the peer by now.
-    pub by: Option<Introduction>,
-    /// Number of replicas in the peer's configuration. `usize::MAX` if the peer did not send it.
+    pub by: Introduction,
+    /// Number of replicas in the peer's configuration.
     pub replicas: usize,
     pub first: Time,
     pub last: Time,
 }
 
-/// Why a replica proposes no transactions.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum NoTransactions {
-    Earlier(String),
-    Unknown(String),
+impl PeerRejection {
+    fn trouble(&self) -> Trouble {
+        Trouble { kind: self.kind, reason: self.reason.clone() }
+    }
 }
 
 impl Peers {
@@ -178,9 +164,6 @@ impl Peers {
             starts: None,
             origin: None,
             has_spoken: false,
-            features: KnownFeatures::new(),
-            met: ReplicaSet::NONE,
-            transacting: ReplicaSet::NONE,
             is_embedded: false,
             streams: Vec::new(),
             own: None,
@@ -247,79 +230,38 @@ impl Peers {
     /// Returns what this replica says about its past. `footprint` is that of the receiver.
     pub fn history(&self, footprint: Option<Footprint>) -> PeerHistory {
         PeerHistory {
-            supports: features().map(str::to_owned).collect(),
             roster: self.roster(),
             origin: self.origin,
             place: self.own.as_deref().map(Place::of),
             starts: self.starts.as_ref().map(|starts| starts.own.clone()).unwrap_or_default(),
             footprint,
-            transacting: self.transacting,
         }
-    }
-
-    /// Permits transactions if every replica that has ever taken part has them. The rosters of a
-    /// majority name all those replicas.
-    pub fn check_transactions(&self) -> Result<(), NoTransactions> {
-        // After a change, a replica accepts no earlier release.
-        if self.is_embedded || self.own.is_some() {
-            return Ok(());
-        }
-        let (id, replicas) = (self.me.replica, self.me.endpoints.len());
-        let lacking = ReplicaId::all(replicas).filter(|peer| {
-            self.all[peer.index()].incarnation.is_some() && !self.transacting.contains(*peer)
-        });
-        let lacking: Vec<_> = lacking.map(|peer| peer.to_string()).collect();
-        if !lacking.is_empty() {
-            return Err(NoTransactions::Earlier(format!(
-                "{id} refuses compare-and-swap, transactions, lists and watches: it last knew {} with an \
-                 earlier release; upgrade and start all replicas",
-                lacking.join(", ")
-            )));
-        }
-        if self.transacting.len() < replicas / 2 {
-            return Err(NoTransactions::Unknown(format!(
-                "{id} has not met a majority yet, and does not know whether the cluster supports transactions"
-            )));
-        }
-        Ok(())
     }
 
     /// Returns the rejection of this replica by a peer, if it is about the data and this replica accepts the
     /// peer.
     fn trusted_rejection<'a>(&self, peer: &'a Peer) -> Option<&'a PeerRejection> {
-        peer.rejection.as_ref().filter(|rejection| {
-            let by = rejection.by.as_ref().or(peer.introduced.as_ref());
-            rejection.incarnation && by.is_none_or(|them| self.check(them).is_ok())
-        })
+        let rejection = peer.rejection.as_ref()?;
+        (rejection.incarnation && self.check(&rejection.by).is_ok()).then_some(rejection)
     }
 
-    /// Returns the reason if this replica has an old copy of its data.
-    pub fn outdated(&self) -> Option<Arc<str>> {
+    /// Returns the reason if this replica has an old copy of its data, or is displaced.
+    pub fn outdated(&self) -> Option<Trouble> {
         self.all.iter().find_map(|peer| {
-            let rejection = self
-                .trusted_rejection(peer)
-                .filter(|rejection| rejection.kind == TroubleKind::Outdated);
-            let found = peer.knows_more.as_ref().map(|outdated| outdated.to_string().into());
-            found.or(rejection.map(|rejection| rejection.reason.clone()))
+            let found = peer.knows_more.as_ref().map(|own| Trouble {
+                kind: TroubleKind::named(own.kind()),
+                reason: own.to_string().into(),
+            });
+            let received = self.trusted_rejection(peer).map(PeerRejection::trouble);
+            found.or(received.filter(|trouble| trouble.kind == TroubleKind::Outdated))
         })
-    }
-
-    /// Returns the kind of the rejection from which a [status](Self::status) has its reason. The event loop
-    /// follows the status a moment later, so that may not be the latest rejection.
-    pub fn trouble_kind(&self, reason: &str) -> TroubleKind {
-        let kind = |peer: &Peer| match (&peer.knows_more, &peer.rejection) {
-            (Some(own), _) if own.to_string() == reason => Some(TroubleKind::named(own.kind())),
-            (_, Some(received)) if *received.reason == *reason => Some(received.kind),
-            _ => None,
-        };
-        self.all.iter().find_map(kind).unwrap_or(TroubleKind::Other)
     }
 
     /// Returns whether this replica takes part.
     pub fn status(&self) -> MembershipStatus {
         // It is never excluded: each new process would add a start, until the evidence is too old.
-        if let Some(reason) = self.outdated() {
-            return MembershipStatus::Rejected(reason);
+        if let Some(trouble) = self.outdated() {
+            return MembershipStatus::Rejected(trouble);
         }
         let mut peers = self.all.clone();
         for peer in &mut peers {
@@ -357,7 +299,6 @@ pub(super) fn membership_status(
     let Some(first) = rejections.iter().max_by_key(|rejection| rejection.incarnation) else {
         return MembershipStatus::Member;
     };
-    let reason = first.reason.clone();
     // If the configurations have different sizes, a majority of the smaller cluster can decide.
     let smallest = rejections.iter().map(|rejection| rejection.replicas).min();
     let majority = smallest.unwrap_or(replicas).min(replicas) / 2 + 1;
@@ -367,9 +308,9 @@ pub(super) fn membership_status(
     let has_moved = rejections.iter().any(|rejection| rejection.kind == TroubleKind::Moved);
     let needs_majority = has_moved || !may_hear_of_change;
     if lasting >= majority {
-        MembershipStatus::Excluded(reason)
+        MembershipStatus::Excluded(first.reason.clone())
     } else if first.incarnation || needs_majority && accepted + 1 < replicas / 2 + 1 {
-        MembershipStatus::Rejected(reason)
+        MembershipStatus::Rejected(first.trouble())
     } else {
         MembershipStatus::Member
     }

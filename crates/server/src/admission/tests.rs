@@ -1,5 +1,4 @@
 mod changes;
-mod features;
 
 use std::time::Duration;
 
@@ -7,7 +6,8 @@ use tonic::Code;
 
 use super::peers::{Peer, PeerRejection, membership_status};
 use super::*;
-use crate::net::handshake::insert;
+use crate::net::handshake::{SUPPORTS, insert};
+use crate::net::trouble::TroubleKind;
 use epaxos_protocol::id::REPLICAS_MAX;
 
 /// Returns the handshakes of one of five replicas, and the reported sentences.
@@ -18,7 +18,7 @@ fn replica(replica: u8, incarnation: u128) -> (PeerAdmission, Arc<Mutex<Vec<Stri
     let reported = Arc::new(Mutex::new(Vec::new()));
     let sentences = reported.clone();
     let report = move |sentence: &str| sentences.lock().unwrap().push(sentence.to_owned());
-    (PeerAdmission::new(me, RejectionReporter::new(report)), reported)
+    (PeerAdmission::new(me, RejectionReporter::new(report), None), reported)
 }
 
 /// Lets one replica call another. Returns the stream if both accept each other.
@@ -110,7 +110,7 @@ async fn a_replica_with_another_configuration_does_not_stop_the_others() {
     let (zero, reported) = replica(0, 1);
     let endpoints = ["a:1", "b:2", "x:3"].map(str::to_owned).into();
     let me = Hello { replica: ReplicaId(2), endpoints, incarnation: LogIncarnation(1) };
-    let other = PeerAdmission::new(me, RejectionReporter::new(|_| {}));
+    let other = PeerAdmission::new(me, RejectionReporter::new(|_| {}), None);
     for _ in 0..3 {
         assert!(call(&zero, &other).await.is_none());
         assert!(call(&other, &zero).await.is_none());
@@ -149,7 +149,8 @@ fn peers(count: usize, rejecting: &[(usize, u64)], incarnation: bool) -> Vec<Pee
             incarnation,
             kind: TroubleKind::Other,
             is_copy: false,
-            by: None,
+            by: metadata::read(&metadata::write(&replica(0, 1).0.peers(), None), ReplicaId(1))
+                .unwrap(),
             replicas,
             first,
             last,
@@ -160,7 +161,7 @@ fn peers(count: usize, rejecting: &[(usize, u64)], incarnation: bool) -> Vec<Pee
 
 #[test]
 fn a_lasting_rejection_by_a_majority_is_final() {
-    let rejected = MembershipStatus::Rejected("no".into());
+    let rejected = MembershipStatus::Rejected(Trouble::other("no"));
     let excluded = MembershipStatus::Excluded("no".into());
     for (replicas, rejecting, of_incarnation, of_configuration) in [
         (5, &[][..], MembershipStatus::Member, MembershipStatus::Member),
@@ -189,13 +190,13 @@ fn a_lasting_rejection_by_a_majority_is_final() {
 
 #[test]
 fn a_possible_change_only_excuses_the_lack_of_an_accepting_majority() {
-    let rejected = MembershipStatus::Rejected("no".into());
+    let rejected = MembershipStatus::Rejected(Trouble::other("no"));
     let mut outnumbered = peers(3, &[(3, 0); 2], false);
     assert_eq!(membership_status(&outnumbered, 3, false), rejected);
     assert_eq!(membership_status(&outnumbered, 3, true), MembershipStatus::Member);
 
     outnumbered[0].rejection.as_mut().unwrap().kind = TroubleKind::Moved;
-    assert_eq!(membership_status(&outnumbered, 3, true), rejected);
+    assert!(matches!(membership_status(&outnumbered, 3, true), MembershipStatus::Rejected(_)));
     assert_eq!(membership_status(&peers(3, &[(3, 0)], true), 3, true), rejected);
     let lasting = peers(3, &[(3, 9); 2], false);
     assert_eq!(membership_status(&lasting, 3, true), MembershipStatus::Excluded("no".into()));
@@ -251,10 +252,16 @@ async fn a_replica_knows_the_incarnations_that_its_peers_know() {
 /// Lets a replica continue from a folder with these starts, and with these used slots of R0 to R4.
 fn stored(id: u8, starts: Starts, slots: [u64; 5]) -> PeerAdmission {
     let footprints = slots.map(|slots| Footprint { slots, ..Footprint::default() }).to_vec();
-    let (replica, at_start) = (replica(id, 1).0, footprints.clone());
-    let footprints = Box::new(move || Box::pin(std::future::ready(Some(footprints.clone()))) as _);
-    replica.compare_past(starts, StoredPast { at_start, footprints, record: Box::new(drop) });
-    replica
+    let past = StoredPast {
+        peers: Vec::new(),
+        starts,
+        at_start: footprints.clone(),
+        footprints: Box::new(move || Box::pin(std::future::ready(Some(footprints.clone())))),
+        record_peers: Box::new(drop),
+        record_starts: Box::new(drop),
+    };
+    let identity = replica(id, 1).0.identity().clone();
+    PeerAdmission::new(identity, RejectionReporter::new(|_| {}), Some(past))
 }
 
 /// Returns the starts with these random numbers.
@@ -273,10 +280,10 @@ fn a_rejection_keeps_its_kind_in_any_wording() {
     ] {
         let replica = stored(1, starts([7]), [0; 5]);
         let mut status = Status::failed_precondition("other words");
+        stored(0, starts([1]), [0; 5]).identity().write(status.metadata_mut());
         status.metadata_mut().insert("epaxos-rejection", name.parse().unwrap());
         replica.ended(ReplicaId(0), &status);
-        assert_eq!(replica.trouble_kind(&replica.rejection().unwrap()), kind);
-        assert_eq!(replica.trouble_kind("R1 is down"), TroubleKind::Other);
+        assert_eq!(replica.trouble(), Some(Trouble { kind, reason: "other words".into() }));
     }
 }
 
@@ -314,28 +321,67 @@ async fn a_folder_that_lacks_known_slots_is_an_old_copy_whichever_replica_calls(
     }
 }
 
-#[tokio::test]
-async fn a_replica_of_the_earlier_release_is_accepted_without_its_features() {
-    let ((zero, _), (one, _), (two, _)) = (replica(0, 1), replica(1, 1), replica(2, 1));
-    let mut earlier = MetadataMap::new();
-    one.identity().write(&mut earlier);
-    assert!(
-        zero.admit(&earlier).await.is_ok() && zero.check_answer(ReplicaId(1), &earlier).is_ok()
-    );
-    meet(&[&zero, &two]).await;
-    let features = [1, 2, 3].map(|id| zero.features_of(ReplicaId(id)).map(|it| it.join(" ")));
-    assert_eq!(
-        features,
-        [
-            Some(String::new()),
-            Some("compaction fence forced-sweep history members sweep transactions".to_owned()),
-            None
-        ]
-    );
+/// Returns the introduction of a replica that names only these features.
+async fn naming(features: &str, from: &PeerAdmission, to: &PeerAdmission) -> MetadataMap {
+    let mut metadata = from.introduce(to.identity().replica).await;
+    metadata.remove(SUPPORTS);
+    if !features.is_empty() {
+        insert(&mut metadata, SUPPORTS, features);
+    }
+    metadata
+}
 
-    insert(&mut earlier, "epaxos-roster", "- 12");
-    let status = zero.admit(&earlier).await.unwrap_err();
+const FEATURES: &str = "compaction fence forced-sweep history members sweep transactions";
+
+#[tokio::test]
+async fn a_peer_that_lacks_any_feature_is_refused_whichever_replica_calls() {
+    let without_one = FEATURES.split(' ').map(|lacking| {
+        let others: Vec<_> = FEATURES.split(' ').filter(|name| *name != lacking).collect();
+        (others.join(" "), lacking.to_owned())
+    });
+    for (named, lacking) in without_one.chain([(String::new(), FEATURES.replace(' ', ", "))]) {
+        let (zero, reported) = replica(0, 1);
+        let earlier = naming(&named, &replica(1, 1).0, &zero).await;
+        let reason = format!(
+            "R1 runs an earlier release, without these features: {lacking}. Upgrade R1. For a rolling upgrade, \
+             first bring every replica to release e264324a"
+        );
+        let status = zero.admit(&earlier).await.unwrap_err();
+        assert_eq!((status.code(), status.message()), (Code::FailedPrecondition, &*reason));
+        assert_eq!(zero.check_answer(ReplicaId(1), &earlier).unwrap_err().to_string(), reason);
+        assert_eq!(*reported.lock().unwrap(), [format!("R0 rejects R1: {reason}")]);
+        assert!(is_member(&zero) && zero.roster().0[1].is_none());
+    }
+}
+
+#[tokio::test]
+async fn a_peer_may_name_further_features_and_omit_its_history() {
+    let (zero, _) = replica(0, 1);
+    let mut later = MetadataMap::new();
+    replica(1, 1).0.identity().write(&mut later);
+    insert(&mut later, SUPPORTS, &format!("future {FEATURES}"));
+    assert!(zero.admit(&later).await.is_ok() && zero.check_answer(ReplicaId(1), &later).is_ok());
+
+    insert(&mut later, "epaxos-roster", "- 12");
+    let status = zero.admit(&later).await.unwrap_err();
     assert_eq!(status.message(), "epaxos-roster is \"- 12\", not incarnations");
+}
+
+#[tokio::test]
+async fn the_introduction_has_what_the_last_release_reads() {
+    let metadata = replica(1, 1).0.introduce(ReplicaId(0)).await;
+    assert_eq!(metadata.get(SUPPORTS).unwrap(), FEATURES);
+    assert_eq!(metadata.get("epaxos-transacting").unwrap(), "R2 R3 R4 R0");
+}
+
+#[tokio::test]
+async fn a_replica_is_admitted_once_it_adopts_the_origin() {
+    let [member, empty] = [0, 1].map(|id| replica(id, 1).0);
+    member.peers().set_origin(Some(7));
+    for origin in [None, Some(8), Some(7)] {
+        empty.peers().set_origin(origin);
+        assert_eq!(call(&empty, &member).await.is_some(), origin == Some(7));
+    }
 }
 
 /// No peer may record the start of the copy.
@@ -349,33 +395,4 @@ async fn the_true_folder_is_accepted_after_an_old_copy() {
     let one = stored(1, starts([7, 9]), [0, 30, 0, 0, 0]);
     meet(&[&one, &zero, &two]).await;
     assert!(is_member(&one));
-}
-
-#[tokio::test]
-async fn transactions_need_a_majority_and_every_replica_that_has_taken_part() {
-    let [zero, one, two, three, four] = [0, 1, 2, 3, 4].map(|id| replica(id, 1).0);
-    let refusal = |it: &PeerAdmission| it.check_transactions().err().map(|status| status.code());
-    meet(&[&zero, &one]).await;
-    assert_eq!(refusal(&zero), Some(Code::Unavailable));
-    meet(&[&zero, &two]).await;
-    assert_eq!([&zero, &two].map(refusal), [None, None], "R2 knows R1 through R0");
-
-    let mut earlier = MetadataMap::new();
-    three.identity().write(&mut earlier);
-    zero.admit(&earlier).await.unwrap();
-    meet(&[&zero, &four]).await;
-    for replica in [&zero, &four] {
-        let status = replica.check_transactions().unwrap_err();
-        assert_eq!(status.code(), Code::Unimplemented);
-        assert!(status.message().contains("knew R3 with an earlier release"), "{status}");
-    }
-    four.set_embedded();
-    assert_eq!(refusal(&four), None);
-    meet(&[&zero, &three]).await;
-    assert_eq!(refusal(&zero), None);
-
-    zero.admit(&earlier).await.unwrap();
-    meet(&[&three, &one]).await;
-    meet(&[&zero, &one]).await;
-    assert_eq!(refusal(&zero), Some(Code::Unimplemented), "the word of R1 does not count");
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::admission::peers::{Effect, Introduction, PeerRejection, Peers, Stream};
-use crate::net::handshake::history::{Footprint, Roster, Starts, TRANSACTIONS};
+use crate::net::handshake::history::{Footprint, Roster, Starts};
 use crate::net::handshake::{COPY, MOVED, OUTDATED, REMOVED, RESTARTED, Rejection, SECOND};
 use crate::net::trouble::TroubleKind;
 use epaxos_protocol::epoch::{Incarnation, Standing};
@@ -26,10 +26,7 @@ pub(super) struct Objection {
     /// See [`Rejection::kind`].
     pub kind: String,
     pub reason: Arc<str>,
-    /// An earlier release sends no introduction with a rejection.
-    pub by: Option<Introduction>,
-    /// The number of replicas in the configuration of the peer.
-    pub replicas: Option<usize>,
+    pub by: Introduction,
 }
 
 impl Peers {
@@ -58,8 +55,8 @@ impl Peers {
                 counts: !is_own && self.membership().is_member(),
             });
         }
-        if let Some(reason) = self.outdated() {
-            return Err(Refusal::Absent(reason));
+        if let Some(trouble) = self.outdated() {
+            return Err(Refusal::Absent(trouble.reason));
         }
         if self.is_denied_by(&them) {
             // The caller will reject this replica when it reads the answer. Do not record its incarnation: the
@@ -128,15 +125,13 @@ impl Peers {
 
     /// Records that the replica `to` has rejected a call.
     pub fn on_objection(&mut self, now: Time, to: ReplicaId, objection: Objection) {
-        let (Objection { kind, reason, by, replicas }, me) = (objection, self.me.replica);
-        if let Some(Err(own)) = by.as_ref().map(|by| self.note_displacement(by)) {
+        let Objection { kind, reason, by } = objection;
+        let me = self.me.replica;
+        if let Err(own) = self.note_displacement(&by) {
             self.report_rejection(to, &own);
             return;
         }
-        if self.own.is_some() && !by.as_ref().is_some_and(Introduction::follows_changes) {
-            return self.report(to, [me, to], &Rejection::Earlier(to).to_string());
-        }
-        match by.as_ref().filter(|_| kind == MOVED).map(|by| self.check_footprint(by, None)) {
+        match (kind == MOVED).then(|| self.check_footprint(&by, None)) {
             Some(Err(own)) => _ = self.report_rejection(to, &own),
             _ => self.report(to, [to, me], &reason),
         }
@@ -151,8 +146,8 @@ impl Peers {
             incarnation: [RESTARTED, SECOND, OUTDATED, REMOVED, COPY].contains(&&*kind),
             kind: TroubleKind::named(&kind),
             is_copy: kind == COPY,
-            by: by.or(peer.introduced.clone()),
-            replicas: replicas.unwrap_or(usize::MAX),
+            replicas: by.hello.endpoints.len(),
+            by,
             first: before.map_or(now, |rejection| rejection.first),
             last: now,
         });
@@ -176,7 +171,6 @@ impl Peers {
 
     /// Checks a peer, and this replica against what the peer knows about it.
     fn check_both(&mut self, them: &Introduction, own: Option<Footprint>) -> Result<(), Rejection> {
-        self.all[them.hello.replica.index()].introduced = Some(them.clone());
         self.note_displacement(them)?;
         self.check(them)?;
         self.check_footprint(them, own)
@@ -221,30 +215,11 @@ impl Peers {
     /// Records what an accepted peer has said.
     pub fn learn(&mut self, them: &Introduction) {
         self.has_spoken = true;
-        if self.holder(them.hello.replica) == Some(them.place().incarnation) {
-            self.learn_features(them);
-        }
         // Until an epoch names a joining replica, it has nothing in common with the cluster.
         if them.place().is_joining() || self.roster().is_empty() {
             return;
         }
-        // The features reach the disk first: a stored incarnation without them means an earlier release.
-        self.learn_transacting(them);
         self.learn_roster(&them.history.roster);
-    }
-
-    /// Updates the peers with transactions. A peer's own handshake counts more than the word of `them`.
-    fn learn_transacting(&mut self, them: &Introduction) {
-        let transacts = |id: &ReplicaId| match self.features_of(*id) {
-            Some(names) if self.met.contains(*id) => names.contains(TRANSACTIONS),
-            _ => self.transacting.contains(*id) || them.history.transacting.contains(*id),
-        };
-        let transacting =
-            self.me.replica.successors(self.me.endpoints.len()).filter(transacts).collect();
-        self.transacting = transacting;
-        self.change_starts(|starts| {
-            std::mem::replace(&mut starts.transacting, transacting) != transacting
-        });
     }
 
     /// Takes over the roster of an accepted peer.

@@ -17,7 +17,7 @@ pub use self::words::{silence, state};
 use crate::client::survey::Survey;
 use crate::net::client::CallError;
 use crate::net::handshake::history::Roster;
-use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change, description};
+use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::epoch::{ChangeRequest, Member, member_list, member_name};
 use epaxos_protocol::id::ReplicaId;
@@ -262,7 +262,9 @@ impl<'a> Change<'a> {
         for id in ReplicaSet::all(epoch.members.len()).without(survey.started()).iter() {
             let is_new = self.new.contains(id) || id.index() >= epoch.previous_size;
             let is_meant = is_new || matches!(self.goal, Goal::Apply(_));
-            if is_meant && let Some(why) = self.stale_copy(survey, id).await {
+            if is_meant
+                && let Some(why) = survey.member(id).and_then(|(_, state)| state.stale_copy())
+            {
                 return Err(format!("epoch {} has begun, but {why}", epoch.number));
             }
             let successor = newcomer_at(survey, id, &epoch.members[id.index()].endpoint);
@@ -275,12 +277,6 @@ impl<'a> Change<'a> {
             have_all &= !is_new;
         }
         Ok(have_all)
-    }
-
-    /// Returns the trouble of a member if that is a stale copy of its data. A survey has only the sentence.
-    async fn stale_copy(&self, survey: &Survey, id: ReplicaId) -> Option<String> {
-        let (address, _) = survey.member(id).filter(|(_, state)| state.trouble.is_some())?;
-        description(address, id, self.credentials, ANSWER_TIMEOUT).await.ok()?.stale_copy()
     }
 
     async fn request(

@@ -11,7 +11,6 @@
 use tonic::codegen::http::HeaderMap;
 
 use crate::net::handshake::REPLICA;
-use crate::net::members::DESCRIBE;
 use crate::security::identity::PeerIdentity;
 
 /// Why a call is not permitted.
@@ -82,6 +81,9 @@ const OPERATIONS: [&str; 3] = [MONITOR, "/epaxos.v1.Backup/", "/epaxos.v1.Member
 
 /// The beginnings of the paths of requests on the store.
 const REQUESTS: [&str; 2] = ["/epaxos.v1.Kv/", "/epaxos.v1.Replica/Propose"];
+
+/// The path of a call that every identity may make.
+const DESCRIBE: &str = "/epaxos.v1.Members/Describe";
 
 #[cfg(test)]
 mod tests {

@@ -2,7 +2,6 @@
 
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt};
-use tonic::Code;
 
 use crate::net::client::{CallError, send};
 use crate::net::limits::MESSAGE_MAX;
@@ -25,13 +24,6 @@ pub async fn take_backup(
     let dialer = Dialer::new(address, Distance::Network).ok_or_else(invalid)?;
     let channel = dialer.with_tls(credentials, Some(id)).connect_lazy();
     let client = BackupClient::new(channel).max_decoding_message_size(MESSAGE_MAX);
-    match send(|| async { client.clone().take(TakeRequest {}).await }).await {
-        Ok(chunks) => {
-            Ok(chunks.into_inner().map_ok(|it| (it.chunk, it.remaining)).err_into().boxed())
-        }
-        Err(status) if status.code() == Code::Unimplemented => Err(CallError::Rejected(
-            "a replica of the cluster runs an earlier release; upgrade all of them".to_owned(),
-        )),
-        Err(status) => Err(status.into()),
-    }
+    let chunks = send(|| async { client.clone().take(TakeRequest {}).await }).await?;
+    Ok(chunks.into_inner().map_ok(|part| (part.chunk, part.remaining)).err_into().boxed())
 }

@@ -19,7 +19,7 @@ impl Batching {
         if OWN_INSTANCE.is_set(metadata) { Self::Refused } else { Self::Allowed }
     }
 
-    /// Returns a request with this wish. Replicas of earlier releases ignore it.
+    /// Returns a request with this wish.
     pub fn request<T>(self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         if self == Self::Refused {

@@ -52,7 +52,7 @@ pub(crate) struct Claims {
 
 impl Claims {
     /// Returns when the answer to a probe at the time of these claims would have arrived, had it met no queue.
-    /// `None` if the peer's release has no claims.
+    /// `None` until the peer has sent claims.
     pub fn next_due(&self) -> Option<Instant> {
         self.reading.map(|(_, taken)| taken + self.round_trip.unwrap_or_default())
     }

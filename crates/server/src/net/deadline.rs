@@ -211,12 +211,6 @@ mod tests {
         timeout(&headers)
     }
 
-    /// The clients of the releases up to 2ea6b9e4 recognize an expired call by these words.
-    #[test]
-    fn an_expired_call_keeps_its_released_ending() {
-        assert!(expired().message().ends_with("; the request may still take effect"));
-    }
-
     #[test]
     fn a_timeout_has_a_number_and_a_unit() {
         for (text, time) in [

@@ -1,20 +1,10 @@
 //! The state that a replica reports in the Diagnostics service, and the client of that service.
 
-use std::sync::Arc;
-
-use tonic::server::NamedService;
-use tonic::transport::Channel;
-use tonic::{Code, Status};
-use tonic_health::pb::HealthCheckRequest;
-use tonic_health::pb::health_check_response::ServingStatus;
-use tonic_health::pb::health_client::HealthClient;
-
 use crate::net::client::{CallError, send};
 use crate::net::health::Health;
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::wire;
 use crate::net::wire::diagnostics_client::DiagnosticsClient;
-use crate::net::wire::kv_server::KvServer;
 use crate::net::wire::status_response::Trouble;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
@@ -24,9 +14,9 @@ use epaxos_protocol::id::ReplicaId;
 pub struct Diagnosis {
     /// Whether it serves clients.
     pub health: Health,
-    /// The version of its program. `None` for a release without the service.
-    pub version: Option<String>,
-    /// `None` if it is too busy to count, has stopped, or lacks the service.
+    /// The version of its program.
+    pub version: String,
+    /// `None` if it is too busy to count, or has stopped.
     pub figures: Option<Figures>,
 }
 
@@ -50,17 +40,9 @@ pub async fn diagnose(
     let invalid = || CallError::NotConnected(format!("{address:?} is not an address"));
     let dialer = Dialer::new(address, Distance::Network).ok_or_else(invalid)?;
     let channel = dialer.with_tls(credentials, Some(id)).connect_lazy();
-    let client = DiagnosticsClient::new(channel.clone());
+    let client = DiagnosticsClient::new(channel);
     let answer = send(|| async { client.clone().status(wire::StatusRequest {}).await }).await;
-    let wire::StatusResponse { replica, version, trouble, figures } = match answer {
-        Ok(answer) => answer.into_inner(),
-        // An earlier release lacks the service. With TLS, it forbids the calls that it does not know.
-        Err(status) if matches!(status.code(), Code::Unimplemented | Code::PermissionDenied) => {
-            let health = check_health(channel).await.map_err(|_| status)?;
-            return Ok(Diagnosis { health, version: None, figures: None });
-        }
-        Err(status) => return Err(status.into()),
-    };
+    let wire::StatusResponse { replica, version, trouble, figures } = answer?.into_inner();
     if replica != u32::from(id.0) {
         let reason = format!("R{replica} answers at this address; check the configuration");
         return Err(CallError::NotConnected(reason));
@@ -71,13 +53,5 @@ pub async fn diagnose(
         Some(Trouble::Failed(reason)) => Health::Failed(reason.into()),
     };
     let figures = figures.map(|wire::Figures { lag, keys, bytes }| Figures { lag, keys, bytes });
-    Ok(Diagnosis { health, version: Some(version), figures })
-}
-
-/// Asks the health service, which gives no reasons.
-async fn check_health(channel: Channel) -> Result<Health, Status> {
-    let request = HealthCheckRequest { service: KvServer::<()>::NAME.to_owned() };
-    let status = HealthClient::new(channel).check(request).await?.into_inner().status();
-    let reason = Arc::from("this version gives its reason only at /readyz");
-    Ok(if status == ServingStatus::Serving { Health::Ready } else { Health::Unready(reason) })
+    Ok(Diagnosis { health, version, figures })
 }

@@ -32,6 +32,13 @@ pub const ENDPOINTS: &str = "epaxos-endpoints";
 /// Metadata key: the sender's incarnation, as 32 hexadecimal digits.
 pub const INCARNATION: &str = "epaxos-incarnation";
 
+/// Metadata key: the features of the sender, separated by one space.
+pub const SUPPORTS: &str = "epaxos-supports";
+
+/// The features of this program. It refuses a peer that lacks one, so no replica has to ask what its peers can do.
+const FEATURES: [&str; 7] =
+    ["compaction", "fence", "forced-sweep", "history", "members", "sweep", "transactions"];
+
 /// Metadata key of a request: the incarnation of the called replica that the caller knows. Absent
 /// if it knows none.
 pub const KNOWN_AS: &str = "epaxos-known-as";
@@ -245,11 +252,13 @@ pub enum Rejection {
         "another process runs as {0} with a copy of the same data folder; stop this one, and delete its copy"
     )]
     Copy(ReplicaId),
-    /// The replica lacks the feature [`MEMBERS`](history::MEMBERS).
+    /// The replica lacks these features.
     #[error(
-        "{0} runs a release that cannot take part in a membership change; upgrade and start it"
+        "{0} runs an earlier release, without these features: {lacking}. Upgrade {0}. For a rolling upgrade, first \
+         bring every replica to release e264324a",
+        lacking = .1.join(", ")
     )]
-    Earlier(ReplicaId),
+    Earlier(ReplicaId, Vec<&'static str>),
 }
 
 fn beginning((replica, origin): (ReplicaId, Option<u64>)) -> String {
@@ -314,8 +323,9 @@ pub struct KnownPeer {
 }
 
 impl Hello {
-    /// Writes the data to metadata.
+    /// Writes the data to metadata, with the features of this program.
     pub fn write(&self, metadata: &mut MetadataMap) {
+        insert(metadata, SUPPORTS, &FEATURES.join(" "));
         insert(metadata, REPLICA, &self.replica.to_string());
         insert(metadata, REPLICAS, &self.endpoints.len().to_string());
         insert(metadata, ENDPOINTS, &self.endpoints.join(" "));
@@ -376,6 +386,16 @@ pub fn known_as(metadata: &MetadataMap) -> Result<Option<LogIncarnation>, HelloE
         Err(HelloError::Missing(_)) => Ok(None),
         read => read.map(Some),
     }
+}
+
+/// Returns the features of this program that the sender does not name. It may name further ones.
+pub(crate) fn lacking_features(metadata: &MetadataMap) -> Result<Vec<&'static str>, HelloError> {
+    let named = match single_value(metadata, SUPPORTS, "words", |text| Some(text.to_owned())) {
+        Err(HelloError::Missing(_)) => String::new(),
+        read => read?,
+    };
+    let is_named = |feature: &str| named.split(' ').any(|name| name == feature);
+    Ok(FEATURES.into_iter().filter(|feature| !is_named(feature)).collect())
 }
 
 /// Returns whether metadata contains no handshake. The sender may be a replica that supports none.
@@ -457,12 +477,6 @@ pub trait Handshake: fmt::Debug + Send + Sync {
 
     /// Returns why the other replicas reject this one. `None` if it takes part in the cluster.
     fn rejection(&self) -> Option<Arc<str>>;
-
-    /// Returns the status for a client if the replica must not propose transactions and lists, because
-    /// another one may be unable to execute them.
-    fn check_transactions(&self) -> Result<(), Status> {
-        Ok(())
-    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The limits for the content of messages and requests. Every replica rejects what exceeds them.
 
 use epaxos_protocol::id::Ballot;
+use epaxos_protocol::node::BatchLimits;
 
 /// Maximum length of a key, in bytes. Every replica indexes the keys.
 pub const KEY_MAX: usize = 4 << 10;
@@ -12,10 +13,10 @@ pub const VALUE_MAX: usize = 1 << 20;
 pub const IDENTITY_MAX: usize = 256;
 
 /// Maximum number of commands in one instance.
-pub const BATCH_MAX: usize = 1024;
+pub const BATCH_MAX: usize = BatchLimits::SERVER.commands;
 
 /// Maximum size of all keys and values in one instance, in bytes.
-pub const BATCH_BYTES_MAX: usize = 8 << 20;
+pub const BATCH_BYTES_MAX: usize = BatchLimits::SERVER.bytes;
 
 /// Upper bound of slots and of numbers that count commands. A replica that leads a million commands
 /// per second reaches it after nine years.

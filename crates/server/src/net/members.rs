@@ -9,7 +9,7 @@ use tonic::transport::Channel;
 use crate::net::client::{CallError, send};
 use crate::net::handshake::history::Roster;
 use crate::net::liveness::{Dialer, Distance};
-use crate::net::trouble::{TroubleKind, lacks_method};
+use crate::net::trouble::{Trouble, TroubleKind};
 use crate::net::wire;
 use crate::net::wire::members_client::MembersClient;
 use crate::security::credentials::Credentials;
@@ -38,7 +38,7 @@ pub struct MemberState {
     /// The parts of a snapshot that have arrived, and all its parts.
     pub snapshot: Option<(u32, u32)>,
     /// Why it takes no part: it is down, or other replicas reject it.
-    pub trouble: Option<String>,
+    pub trouble: Option<Trouble>,
     /// The number of its last start, or 0 without a data folder.
     pub start: u64,
 }
@@ -69,7 +69,13 @@ impl MemberState {
         self.trouble.is_none().then_some(report)
     }
 
-    fn read(answer: wire::DescribeResponse) -> Option<Self> {
+    /// Returns the sentence about its trouble if that is a stale copy of its data.
+    pub(crate) fn stale_copy(&self) -> Option<&str> {
+        let trouble = self.trouble.as_ref()?;
+        (trouble.kind == TroubleKind::Outdated).then_some(&trouble.reason)
+    }
+
+    fn read(answer: wire::DescribeResponse, kind: TroubleKind) -> Option<Self> {
         let latest = answer.latest.map(Epoch::try_from).transpose().ok()?.map(Arc::new);
         let size = answer.endpoints.len();
         let fits =
@@ -84,23 +90,9 @@ impl MemberState {
             is_lagging: answer.lagging,
             withholds: answer.withholds,
             snapshot: (answer.parts > 0).then_some((answer.received_parts, answer.parts)),
-            trouble: answer.trouble,
+            trouble: answer.trouble.map(|reason| Trouble { kind, reason: reason.into() }),
             start: answer.start,
         })
-    }
-}
-
-/// The state of a replica, with the kind of its trouble.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Description {
-    pub state: MemberState,
-    pub trouble: Option<TroubleKind>,
-}
-
-impl Description {
-    /// Returns the sentence about its trouble if that is a stale copy of its data.
-    pub fn stale_copy(self) -> Option<String> {
-        if self.trouble == Some(TroubleKind::Outdated) { self.state.trouble } else { None }
     }
 }
 
@@ -113,9 +105,6 @@ pub enum MembersError {
     /// Another change has ended the epoch, or is ending it.
     #[error("{0}")]
     Overtaken(String),
-    /// The replica lacks the service.
-    #[error("it runs a release that cannot change members")]
-    Earlier,
     /// The replica has not answered.
     #[error(transparent)]
     Call(#[from] CallError),
@@ -128,30 +117,16 @@ pub async fn describe(
     credentials: Option<&Credentials>,
     limit: Duration,
 ) -> Result<MemberState, MembersError> {
-    Ok(description(address, id, credentials, limit).await?.state)
-}
-
-/// Like [`describe`], with the kind of the trouble.
-pub(crate) async fn description(
-    address: &str,
-    id: ReplicaId,
-    credentials: Option<&Credentials>,
-    limit: Duration,
-) -> Result<Description, MembersError> {
     let client = connect(address, id, credentials)?;
     let call = send(|| async { client.clone().describe(wire::DescribeRequest {}).await });
-    let (metadata, answer, _) = match within(limit, call).await? {
-        Ok(response) => response.into_parts(),
-        Err(status) if lacks_method(&status, DESCRIBE) => return Err(MembersError::Earlier),
-        Err(status) => return Err(CallError::from(status).into()),
-    };
-    let state = MemberState::read(answer).ok_or(CallError::InvalidAnswer)?;
+    let (metadata, answer, _) = within(limit, call).await?.map_err(CallError::from)?.into_parts();
+    let state =
+        MemberState::read(answer, TroubleKind::read(&metadata)).ok_or(CallError::InvalidAnswer)?;
     if state.replica != id {
         let reason = format!("{} answers at this address; check the configuration", state.replica);
         return Err(CallError::NotConnected(reason).into());
     }
-    let trouble = state.trouble.as_deref().map(|sentence| TroubleKind::read(&metadata, sentence));
-    Ok(Description { state, trouble })
+    Ok(state)
 }
 
 /// Asks the replica `id` at `address` to begin a change.
@@ -191,9 +166,6 @@ async fn within<T>(limit: Duration, call: impl Future<Output = T>) -> Result<T, 
     let late = format!("no answer within {}", humantime::format_duration(limit));
     tokio::time::timeout(limit, call).await.map_err(|_| CallError::Unreachable(late))
 }
-
-/// The path of [`describe`].
-pub(super) const DESCRIBE: &str = "/epaxos.v1.Members/Describe";
 
 /// The time after which a silent replica counts as failed in a change.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);

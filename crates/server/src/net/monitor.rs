@@ -18,7 +18,6 @@ use crate::net::diagnostics::{Diagnosis, Figures};
 use crate::net::health::Health;
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::members::{MemberState, MembersError};
-use crate::net::trouble::TroubleKind;
 use crate::net::wire::attach_request::Request as Content;
 use crate::net::wire::diagnostics_server::Diagnostics;
 use crate::net::wire::monitor_client::MonitorClient;
@@ -66,38 +65,22 @@ pub trait MonitorHost: fmt::Debug + Send + Sync {
     fn format(&self) -> String;
 
     /// Passes an order to the replica, for the Backup service.
-    fn order_copy(&self, _order: CopyOrder) -> BoxFuture<'_, ()> {
-        Box::pin(std::future::ready(()))
-    }
+    fn order_copy(&self, order: CopyOrder) -> BoxFuture<'_, ()>;
 
     /// Returns the next part of the ordered copy, unless the replica has dropped it.
-    fn read_copy(&self) -> BoxFuture<'_, Option<SnapshotContent>> {
-        Box::pin(std::future::ready(None))
-    }
+    fn read_copy(&self) -> BoxFuture<'_, Option<SnapshotContent>>;
 
     /// Serves a monitor until it leaves.
     fn serve(&self, hello: MonitorHello, stream: MonitorStream) -> BoxFuture<'static, ()>;
 
-    /// Returns the state of the replica for the Diagnostics service, or `None` if the host has none.
-    fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {
-        Box::pin(std::future::ready(None))
-    }
+    /// Returns the state of the replica for the Diagnostics service.
+    fn diagnose(&self) -> BoxFuture<'_, Diagnosis>;
 
     /// Returns the state of the replica for the Members service.
-    fn describe_members(&self) -> BoxFuture<'_, Result<MemberState, MembersError>> {
-        Box::pin(std::future::ready(Err(MembersError::Earlier)))
-    }
-
-    /// Returns the kind of a trouble that [`describe_members`](Self::describe_members) has returned, or `None` if
-    /// the host knows no kinds.
-    fn trouble_kind(&self, _trouble: &str) -> Option<TroubleKind> {
-        None
-    }
+    fn describe_members(&self) -> BoxFuture<'_, Result<MemberState, MembersError>>;
 
     /// Begins a change for the Members service.
-    fn change_members(&self, _request: ChangeRequest) -> BoxFuture<'_, Result<(), MembersError>> {
-        Box::pin(std::future::ready(Err(MembersError::Earlier)))
-    }
+    fn change_members(&self, request: ChangeRequest) -> BoxFuture<'_, Result<(), MembersError>>;
 }
 
 /// The Monitor, Diagnostics and Members services of one replica.
@@ -114,12 +97,10 @@ impl Diagnostics for MonitorService {
         &self,
         _: Request<wire::StatusRequest>,
     ) -> Result<Response<wire::StatusResponse>, Status> {
-        let diagnosis = self.host.diagnose().await;
-        let Diagnosis { health, version, figures } =
-            diagnosis.ok_or_else(|| Status::unimplemented("this replica reports no status"))?;
+        let Diagnosis { health, version, figures } = self.host.diagnose().await;
         Ok(Response::new(wire::StatusResponse {
             replica: self.me.0.into(),
-            version: version.unwrap_or_default(),
+            version,
             trouble: match health {
                 Health::Ready => None,
                 Health::Unready(reason) => Some(Trouble::Unready(reason.to_string())),

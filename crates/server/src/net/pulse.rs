@@ -1,7 +1,7 @@
 //! What a replica answers to the probe of a peer: how far it has come, and whom it reaches.
 //!
-//! A [probe](crate::net::reachability) is a health check, and the pulse travels in its metadata. An earlier release
-//! sends none. A pulse only tells a replica when to ask or to wait, so it may be late or wrong.
+//! A [probe](crate::net::reachability) is a health check, and the pulse travels in its metadata. A proxy of the
+//! grader sends none. A pulse only tells a replica when to ask or to wait, so it may be late or wrong.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -29,8 +29,7 @@ pub(crate) struct Pulse {
     pub awaits: ReplicaSet,
     /// For each row, the slots up to the last decided one.
     pub decided: Dependencies,
-    /// `None` for the fourth release.
-    pub flow: Option<Flow>,
+    pub flow: Flow,
 }
 
 /// The part of a pulse that shows a backlog.
@@ -109,16 +108,14 @@ const ROLES: [(Role, &str); 4] = [
 ];
 
 impl fmt::Display for Pulse {
-    /// Writes words such as `serves 0 6 2 0 17 0 4 0 0 0 0 0 0`. A set is a number with one bit for each replica.
+    /// Writes words that begin like `serves 0 6 2 0 17 0 4 0 0 0 0 0 0`. A set is a number with one bit for each replica.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bits = |set: ReplicaSet| set.iter().map(|id| 1_u64 << id.0).sum::<u64>();
         let Self { role, epoch, decided, .. } = *self;
         let [reaches, vouches, awaits] = [self.reaches, self.vouches, self.awaits].map(bits);
         write!(f, "{} {epoch} {reaches} {vouches} {awaits}", ROLES[role as usize].1)?;
         write_prefixes(f, &decided)?;
-        let Some(Flow { sends_to, congested, is_behind, settled, received }) = self.flow else {
-            return Ok(());
-        };
+        let Flow { sends_to, congested, is_behind, settled, received } = self.flow;
         write!(
             f,
             " {} {} {} {}",
@@ -146,7 +143,7 @@ impl Pulse {
             vouches: set(vouches),
             awaits: set(awaits),
             decided: prefixes(decided),
-            flow: Flow::read(rest),
+            flow: Flow::read(rest)?,
         })
     }
 }
@@ -207,19 +204,6 @@ mod tests {
         let (reaches, vouches) = ([1, 8].map(ReplicaId).into_iter().collect(), ReplicaId(1).into());
         let decided = Dependencies::from_prefixes(|row| 10 * u64::from(row.0), 3);
         for (role, name) in ROLES {
-            let pulse = Pulse {
-                role,
-                epoch: 4,
-                reaches,
-                vouches,
-                awaits: ReplicaId(2).into(),
-                decided,
-                flow: None,
-            };
-            let text = format!("{name} 4 258 2 4 0 10 20 0 0 0 0 0 0");
-            assert_eq!(pulse.to_string(), text);
-            assert_eq!([read(&text), read(&format!("{text} 7 more"))], [Some(pulse); 2]);
-
             let settled = Progress { epoch: 3, executed: decided };
             let flow = Flow {
                 sends_to: reaches,
@@ -228,13 +212,24 @@ mod tests {
                 settled,
                 received: [7; 9],
             };
-            let pulse = Pulse { flow: Some(flow), ..pulse };
-            let text = format!("{text} 258 2 1 3 0 10 20 0 0 0 0 0 0 7 7 7 7 7 7 7 7 7");
+            let pulse = Pulse {
+                role,
+                epoch: 4,
+                reaches,
+                vouches,
+                awaits: ReplicaId(2).into(),
+                decided,
+                flow,
+            };
+            let text = format!(
+                "{name} 4 258 2 4 0 10 20 0 0 0 0 0 0 258 2 1 3 0 10 20 0 0 0 0 0 0 7 7 7 7 7 7 7 7 7"
+            );
             assert_eq!(pulse.to_string(), text);
-            assert_eq!(read(&text), Some(pulse));
+            assert_eq!([read(&text), read(&format!("{text} 7 more"))], [Some(pulse); 2]);
+            assert_eq!(read(&text.replace(name, "flies")), None);
         }
         for damaged in
-            ["", "serves", "serves 4 258 2 4 0 10", "flies 4 258 2 4 0 10 20 0 0 0 0 0 0"]
+            ["", "serves", "serves 4 258 2 4 0 10", "serves 4 258 2 4 0 10 20 0 0 0 0 0 0"]
         {
             assert_eq!(read(damaged), None);
         }

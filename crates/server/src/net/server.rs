@@ -111,6 +111,8 @@ pub struct Service<C> {
     pub monitors: Option<Arc<dyn MonitorHost>>,
     /// The health that the health service reports.
     pub health: Receiver<Health>,
+    /// The answer to the probes of peers.
+    pub(crate) pulse: LastPulse,
     /// Ends the server and all calls.
     pub cancel: CancellationToken,
 }
@@ -125,6 +127,7 @@ impl<C> Clone for Service<C> {
             bounds: self.bounds.clone(),
             monitors: self.monitors.clone(),
             health: self.health.clone(),
+            pulse: self.pulse.clone(),
             cancel: self.cancel.clone(),
         }
     }
@@ -132,26 +135,19 @@ impl<C> Clone for Service<C> {
 
 /// Serves one replica until it is cancelled, with the reflection and health services. With
 /// credentials, all connections use TLS.
-pub async fn serve<C: Send + 'static>(
-    listener: impl Into<Box<dyn Listener>>,
-    service: Service<C>,
-    credentials: Option<Credentials>,
-) {
-    serve_with_pulse(listener.into(), service, credentials, LastPulse::default()).await;
-}
-
-/// Like [`serve`], and answers the probes of peers with this pulse.
-pub(crate) async fn serve_with_pulse<C: Send + 'static>(
+pub(crate) async fn serve<C: Send + 'static>(
     listener: Box<dyn Listener>,
     service: Service<C>,
     credentials: Option<Credentials>,
-    pulse: LastPulse,
 ) {
     let (me, cancel) = (service.codec.me, service.cancel.clone());
     let (clients, peers) = (KvServer::<Service<C>>::NAME, ReplicaServer::<Service<C>>::NAME);
     let names = ServiceNames { clients, peers };
-    let health_service =
-        HealthServer::new(HealthService { names, health: service.health.clone(), pulse });
+    let health_service = HealthServer::new(HealthService {
+        names,
+        health: service.health.clone(),
+        pulse: service.pulse.clone(),
+    });
     let reflection = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(wire::FILES)
@@ -223,18 +219,6 @@ impl<C: Send + 'static> Service<C> {
         self.handshake.rejection().map_or(Ok(()), |why| Err(Status::unavailable(&*why)))
     }
 
-    /// Returns an error if the replica must not propose these requests. Every proposal passes here.
-    fn check_requests<'a>(
-        &self,
-        mut requests: impl Iterator<Item = &'a ClientRequest>,
-    ) -> Result<(), Status> {
-        self.check_membership()?;
-        if requests.any(|it| it.operation.ties_keys()) {
-            self.handshake.check_transactions()?;
-        }
-        Ok(())
-    }
-
     fn stopped(&self) -> Status {
         down(self.codec.me)
     }
@@ -255,7 +239,7 @@ impl<C: Send + 'static> Service<C> {
         requests: Vec<ClientRequest>,
         batching: Batching,
     ) -> Result<Vec<Charged<Outcome>>, Status> {
-        self.check_requests(requests.iter())?;
+        self.check_membership()?;
         let charge = Arc::new(call.client().requests().take(weigh_all(&requests)).await);
         call.settle();
         let (proposals, answers): (Vec<_>, Vec<_>) = requests
@@ -346,7 +330,7 @@ impl<C: Send + 'static> Service<C> {
         while let Some(StreamChunk { read, weight, error }) =
             refused.run_until_cancelled(requests.next(read_one)).await.flatten()
         {
-            self.check_requests(read.iter().map(|(request, ..)| request))?;
+            self.check_membership()?;
             let count = u32::try_from(read.len()).expect("a chunk is small");
             match room.acquire_many(count).await {
                 // `Answers` returns one permit for each answer that it writes.

@@ -4,11 +4,8 @@ use futures::future::join_all;
 use tokio::sync::mpsc;
 
 use crate::net::client::CallError;
-use crate::net::handshake::Rejection;
 use crate::net::handshake::place::resembles;
-use crate::net::members::{
-    ANSWER_TIMEOUT, Description, MemberState, MembersError, description, is_dialable,
-};
+use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, describe, is_dialable};
 use crate::net::trouble::TroubleKind;
 use crate::replica::driver::{ControlOperation, UserOperation};
 use crate::replica::handle::ReplicaHandle;
@@ -43,7 +40,7 @@ impl ReplicaHandle {
     ) -> Result<ChangeRequest, MembersError> {
         let own = self.member_state().await?;
         if let Some(why) = own.trouble {
-            return Err(MembersError::Refused(why));
+            return Err(MembersError::Refused(why.to_string()));
         }
         let options = Options::new(self.id, own.endpoints.len());
         let kept = request.check(&options, &own.membership).map_err(refuse)?;
@@ -60,25 +57,19 @@ impl ReplicaHandle {
         let (answers, moves) =
             tokio::join!(self.ask_all(&own, &wanted), self.check_moves(&own, &request, kept));
         moves.map_err(MembersError::Refused)?;
-        let earlier = answers.iter().position(|it| *it == Err(MembersError::Earlier));
-        if let Some(id) =
-            earlier.map(ReplicaId::from_index).or(self.admission.earlier_release(kept))
-        {
-            return Err(MembersError::Refused(Rejection::Earlier(id).to_string()));
-        }
         for (id, answer) in ReplicaId::all(wanted.len()).zip(&answers) {
             if !kept.contains(id) {
                 check_newcomer(&own, &wanted, id, answer).map_err(MembersError::Refused)?;
             }
         }
         let report = |id: ReplicaId| {
-            let Description { mut state, trouble } = answers[id.index()].clone().ok()?;
+            let mut state = answers[id.index()].clone().ok()?;
             let target = wanted.get(id.index());
             let is_moved_now = state.endpoints.get(id.index()) == target
                 && own.endpoints.get(id.index()).is_some_and(|present| Some(present) != target);
-            if trouble == Some(TroubleKind::Moved) && is_moved_now {
+            if is_moved_now {
                 // The seal ends this rejection.
-                state.trouble = None;
+                state.trouble.take_if(|trouble| trouble.kind == TroubleKind::Moved);
             }
             state.report().filter(|_| state.is_joining() || state.founders.overlaps(&own.founders))
         };
@@ -87,8 +78,8 @@ impl ReplicaHandle {
         Ok(request)
     }
 
-    async fn ask(&self, id: ReplicaId, at: &str) -> Result<Description, MembersError> {
-        description(at, id, self.credentials.as_ref(), ANSWER_TIMEOUT).await
+    async fn ask(&self, id: ReplicaId, at: &str) -> Result<MemberState, MembersError> {
+        describe(at, id, self.credentials.as_ref(), ANSWER_TIMEOUT).await
     }
 
     /// Asks each ID at its wanted endpoint, or at its present one if the change drops it.
@@ -96,7 +87,7 @@ impl ReplicaHandle {
         &self,
         own: &MemberState,
         wanted: &[String],
-    ) -> Vec<Result<Description, MembersError>> {
+    ) -> Vec<Result<MemberState, MembersError>> {
         let endpoints = wanted.iter().chain(own.endpoints.iter().skip(wanted.len()));
         join_all(ReplicaId::all(REPLICAS_MAX).zip(endpoints).map(|(id, at)| self.ask(id, at))).await
     }
@@ -114,15 +105,13 @@ impl ReplicaHandle {
                 continue;
             }
             let old = &own.endpoints[id.index()];
-            let is_member = |Description { state, .. }: &Description| {
+            let is_member = |state: &MemberState| {
                 state.membership.incarnation == *incarnation
                     && (state.is_joining() || state.founders.overlaps(&own.founders))
             };
             let why = match tokio::join!(self.ask(id, endpoint), self.ask(id, old)) {
                 (Ok(new), Ok(left))
-                    if is_member(&new)
-                        && is_member(&left)
-                        && new.state.start != left.state.start =>
+                    if is_member(&new) && is_member(&left) && new.start != left.start =>
                 {
                     return Err(format!(
                         "{id} still runs at {old}, so its folder at {endpoint} is an old copy; stop both, and \
@@ -130,7 +119,7 @@ impl ReplicaHandle {
                     ));
                 }
                 (Ok(new), _) if is_member(&new) => match new.stale_copy() {
-                    Some(why) => return Err(why),
+                    Some(why) => return Err(why.to_owned()),
                     None => continue,
                 },
                 (Ok(_), _) => "the replica there has other data".to_owned(),
@@ -174,11 +163,10 @@ fn check_newcomer(
     own: &MemberState,
     wanted: &[String],
     id: ReplicaId,
-    answer: &Result<Description, MembersError>,
+    answer: &Result<MemberState, MembersError>,
 ) -> Result<(), String> {
     let (me, at) = (own.replica, &wanted[id.index()]);
-    let Description { state, .. } =
-        answer.as_ref().map_err(|why| format!("{me} cannot reach {id} at {at}: {why}"))?;
+    let state = answer.as_ref().map_err(|why| format!("{me} cannot reach {id} at {at}: {why}"))?;
     let belongs = if state.founders.is_empty() {
         resembles(&state.endpoints, wanted)
     } else {

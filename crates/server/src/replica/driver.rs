@@ -29,9 +29,10 @@ use tracing::error;
 use crate::admission::PeerAdmission;
 use crate::net::bounds::budget::Charge;
 use crate::net::link::PeerLink;
+use crate::net::next_number;
 use crate::net::reachability::Contact;
 use crate::net::server::{Incoming, Responder};
-use crate::net::{limits, next_number};
+use crate::net::trouble::Trouble;
 use crate::replica::breakpoints::{Breakpoints, StopSignal};
 use crate::replica::clock::Clock;
 use crate::replica::driver::flow::FlowControl;
@@ -74,6 +75,8 @@ pub struct DriverConfig {
     pub links: Vec<Option<PeerLink>>,
     /// The initial network conditions.
     pub conditions: NetworkConditions,
+    /// See [`NodeOptions::unattended`].
+    pub unattended: bool,
     /// The clock of the replica.
     pub clock: Clock,
     /// The number of the first anonymous request.
@@ -113,6 +116,8 @@ pub struct Driver {
     storage: Option<DriverStorage>,
     /// Whether the storage has failed, and has no further results.
     has_failed: bool,
+    /// Why the other replicas reject this one. The node has only the sentence.
+    rejection: Option<Trouble>,
     clock: Clock,
     subscribers: Subscribers,
     /// The last message on the present stream from each peer.
@@ -157,9 +162,11 @@ impl Driver {
             None => Restartable::new(options),
         };
         let options = NodeOptions {
-            batch: if config.batch { BATCH } else { BatchLimits::NONE },
+            batch: if config.batch { BatchLimits::SERVER } else { BatchLimits::NONE },
             first_request: config.first_number,
             panic_key: config.panic_key,
+            unattended: config.unattended,
+            paces_sweeps: true,
             ..NodeOptions::default()
         };
         Self {
@@ -171,6 +178,7 @@ impl Driver {
             followed: Followed::default(),
             storage: config.storage,
             has_failed: false,
+            rejection: None,
             clock: config.clock,
             subscribers: Subscribers::new(config.subscriber),
             last_arrived: BTreeMap::new(),
@@ -419,9 +427,6 @@ fn may_share_an_instance(incoming: &Incoming<ControlRequest>) -> bool {
 async fn next_write(storage: &mut Option<DriverStorage>) -> Option<Stored> {
     Some(storage.as_mut()?.thread.stored().await)
 }
-
-const BATCH: BatchLimits =
-    BatchLimits { commands: limits::BATCH_MAX, bytes: limits::BATCH_BYTES_MAX };
 
 /// The maximum number of inputs that the loop reads from the queue at once.
 const READ_MAX: usize = 256;

@@ -12,8 +12,6 @@ use tokio::sync::watch;
 use crate::admission::PeerAdmission;
 use crate::net::bounds::{Bounds, Limits};
 use crate::net::diagnostics::{Diagnosis, Figures};
-use crate::net::handshake::Handshake;
-use crate::net::handshake::history::SWEEP;
 use crate::net::health::Health;
 use crate::net::link::LossReporter;
 use crate::net::server::Incoming;
@@ -84,26 +82,12 @@ impl ReplicaHandle {
         })
     }
 
-    /// Tells the event loop whether all peers have shown that they can execute sweeps. Never completes.
-    pub async fn track_features(self) {
-        let mut is_permitted = false;
-        loop {
-            let peers = self.id.successors(self.admission.identity().endpoints.len());
-            let all_sweep = self.admission.all_support(peers, SWEEP);
-            if (all_sweep || self.admission.has_changed()) != is_permitted {
-                is_permitted = !is_permitted;
-                self.control(ControlOperation::PermitSweeps(is_permitted)).await.ok();
-            }
-            tokio::time::sleep(STATUS_INTERVAL).await;
-        }
-    }
-
     /// Tells the event loop whenever another replica starts or stops rejecting this one.
     pub async fn track_rejections(self) {
         let mut status = self.admission.membership();
         while status.changed().await.is_ok() {
             // This fails only if the event loop has ended.
-            self.control(ControlOperation::SetRejection(self.admission.rejection())).await.ok();
+            self.control(ControlOperation::SetRejection(self.admission.trouble())).await.ok();
         }
     }
 
@@ -166,7 +150,7 @@ impl ReplicaHandle {
             }
             Err(health) => (health, None),
         };
-        Diagnosis { health, version: Some(version::get().to_owned()), figures }
+        Diagnosis { health, version: version::get().to_owned(), figures }
     }
 
     /// Returns the state of the replica, or only its health if the event loop does not answer.
@@ -220,7 +204,7 @@ impl ReplicaHandle {
     ) -> Result<Vec<MessageId>, ControlError> {
         self.loss_subscribers.add(subscriber.clone());
         let (sender, mut causes) = mpsc::unbounded_channel();
-        self.control(ControlOperation::SubscribeWithCauses(subscriber, resumes, sender)).await?;
+        self.control(ControlOperation::Subscribe(subscriber, resumes, sender)).await?;
         Ok(causes.try_recv().unwrap_or_default())
     }
 
@@ -280,7 +264,7 @@ mod tests {
         let (queue, incoming) = mpsc::channel(1);
         let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).into();
         let hello = Hello { replica: id, endpoints, incarnation: LogIncarnation(1) };
-        let admission = PeerAdmission::new(hello, RejectionReporter::default());
+        let admission = PeerAdmission::new(hello, RejectionReporter::default(), None);
         let link = |to| {
             let (at, losses) = (("127.0.0.1:1", Distance::Network), LossReporter::new(|_| {}));
             let codec = MessageCodec { me: id, replicas: 3 };
@@ -288,6 +272,7 @@ mod tests {
             link.map(|(link, _)| link)
         };
         let driver = Driver::new(DriverConfig {
+            unattended: false,
             options: Options::new(id, 3),
             batch: false,
             queue: incoming,

@@ -11,17 +11,17 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
-use crate::admission::{PeerAdmission, PeerRecorder, RejectionReporter, StoredPast};
+use crate::admission::{PeerAdmission, RejectionReporter, StoredPast};
 use crate::net::bounds::Limits;
 use crate::net::convert::MessageCodec;
-use crate::net::handshake::history::{Footprint, KnownFeatures, Starts};
+use crate::net::handshake::history::{Footprint, Starts};
 use crate::net::handshake::{Hello, LogIncarnation};
 use crate::net::health::Health;
 use crate::net::listen::Port;
 use crate::net::liveness::Distance;
 use crate::net::members::is_dialable;
 use crate::net::monitor::MonitorHost;
-use crate::net::server::{Incoming, Service, serve_with_pulse};
+use crate::net::server::{Incoming, Service, serve};
 use crate::replica::breakpoints::StopSignal;
 use crate::replica::clock;
 use crate::replica::clock::Clock;
@@ -49,6 +49,9 @@ use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::{Quorums, ReplicaSet};
 use epaxos_protocol::replica::{Options, StoredState};
+
+/// The input queue of an event loop.
+type Queue = mpsc::Sender<Incoming<ControlRequest>>;
 
 /// The parts that all replicas of a cluster share.
 #[derive(Debug)]
@@ -111,7 +114,7 @@ impl ClusterContext {
             process: random_incarnation()?.0,
             data: options.data.clone(),
             distance: Distance::SameProcess,
-            on_rejection: RejectionReporter::default(),
+            on_rejection: options.on_rejection.clone().unwrap_or_default(),
             tasks: Tasks::default(),
         })
     }
@@ -164,30 +167,28 @@ impl ClusterContext {
         let peers = storage.peers()?.into_iter();
         let peers = peers.map(|(id, incarnation)| (id, LogIncarnation(incarnation))).collect();
         let incarnation = LogIncarnation(storage.identity().incarnation);
-        let features = storage.features()?;
         let mut starts = storage.starts();
         starts.add_own((random_incarnation()?.0 >> 96) as u32);
         // No peer may know a start that is not on the disk.
         storage.write(&StorageChanges { starts: Some(starts.clone()), ..Default::default() })?;
         let thread =
             StorageThread::start(storage, self.options(id)).map_err(StartError::Runtime)?;
-        Ok(OpenStorage { incarnation, peers, starts, features, state, thread })
+        Ok(OpenStorage { incarnation, peers, starts, state, thread })
     }
 
     /// Returns the handshakes of replica `id`.
-    fn admission(&self, id: ReplicaId, stored: Option<&OpenStorage>) -> PeerAdmission {
+    fn admission(
+        &self,
+        id: ReplicaId,
+        stored: Option<&OpenStorage>,
+        queue: &Queue,
+    ) -> PeerAdmission {
         let incarnation = stored.map_or(self.incarnation, |stored| stored.incarnation);
         let endpoint = |id| self.configured.get(id).unwrap_or_else(|| UNKNOWN.to_owned());
         let endpoints = ReplicaId::all(self.options(id).quorums.replicas()).map(endpoint).collect();
         let hello = Hello { replica: id, endpoints, incarnation };
-        let report = self.on_rejection.clone();
-        let Some(stored) = stored else { return PeerAdmission::new(hello, report) };
-        let storage = stored.thread.peers();
-        let record = PeerRecorder::new(move |peers| {
-            storage
-                .set(peers.into_iter().map(|(id, LogIncarnation(number))| (id, number)).collect());
-        });
-        PeerAdmission::with_known_peers(hello, report, &stored.peers, record)
+        let past = stored.map(|stored| stored.past(id, queue));
+        PeerAdmission::new(hello, self.on_rejection.clone(), past)
     }
 
     /// Starts replica `id`, which the others reach through `listener`. Without a stored state, one beyond the
@@ -229,17 +230,15 @@ impl ClusterContext {
         if let Some(endpoint) = config.endpoints.iter().find(|it| !is_dialable(it)) {
             return Err(StartError::Endpoint { endpoint: endpoint.clone() });
         }
-        let admission = self.admission(id, stored.as_ref());
+        let (queue, incoming) = mpsc::channel(QUEUE_CAPACITY);
+        let admission = self.admission(id, stored.as_ref(), &queue);
         if self.distance == Distance::SameProcess {
             admission.set_embedded();
         }
-        let (queue, incoming) = mpsc::channel(QUEUE_CAPACITY);
         let health = self.initial_health(id);
         let mut handle = ReplicaHandle::new(id, queue, self.limits.clone(), admission, health);
         handle.credentials.clone_from(&self.credentials);
-        if let Some(stored) = &stored {
-            stored.show_past(&handle);
-        }
+
         if let Some(subscriber) = &self.subscriber {
             handle.loss_subscribers.add(subscriber.clone());
         }
@@ -256,6 +255,7 @@ impl ClusterContext {
             queue: incoming,
             links: Vec::new(),
             conditions: self.conditions.clone(),
+            unattended: self.distance == Distance::Network,
             clock: self.clock.clone(),
             // Anonymous requests need new numbers after a process restart. If the state does not
             // survive the process, a constant makes runs reproducible.
@@ -279,7 +279,6 @@ impl ClusterContext {
         driver.connect(self.linker(&handle, codec, listening), handle.vitals.clone(), joins_as);
         tasks.track(supervise(driver.with_quota(self.max_store_bytes), tasks.cancel.clone()));
         tasks.spawn(handle.clone().track_rejections());
-        tasks.spawn(handle.clone().track_features());
         for (listener, endpoint) in ports {
             info!("{id} listens at {endpoint}");
             let failed = |source| StartError::Listen { replica: id, endpoint, source };
@@ -318,10 +317,10 @@ impl ClusterContext {
             timeout: self.monitor_timeout,
         };
         let monitors: Option<Arc<dyn MonitorHost>> = Some(Arc::new(sessions));
-        let service =
-            Service { codec, queue, handshake, rejected, bounds, monitors, health, cancel };
         let pulse = replica.vitals.pulse.clone();
-        self.tasks.track(serve_with_pulse(listener, service, self.credentials.clone(), pulse));
+        let service =
+            Service { codec, queue, handshake, rejected, bounds, monitors, health, pulse, cancel };
+        self.tasks.track(serve(listener, service, self.credentials.clone()));
         Ok(())
     }
 
@@ -365,38 +364,40 @@ struct OpenStorage {
     peers: Vec<(ReplicaId, LogIncarnation)>,
     /// The known starts, with the present one.
     starts: Starts,
-    features: KnownFeatures,
     /// `None` if the replica has never stored anything.
     state: Option<StoredState<Store>>,
     thread: StorageThread,
 }
 
 impl OpenStorage {
-    /// Lets the handshakes of the replica compare its data with what its peers know.
-    fn show_past(&self, replica: &ReplicaHandle) {
+    /// Returns what lets the handshakes of replica `id` compare its data with what its peers know.
+    fn past(&self, id: ReplicaId, queue: &Queue) -> StoredPast {
         let mut at_start = vec![Footprint::default(); REPLICAS_MAX];
         if let Some(StoredState { durable, reserved, .. }) = &self.state {
-            at_start = Footprint::all_in(durable, replica.id);
-            at_start[replica.id.index()].slots = durable.next_slot.max(*reserved);
+            at_start = Footprint::all_in(durable, id);
+            at_start[id.index()].slots = durable.next_slot.max(*reserved);
         }
-        // The handle contains the handshakes, and a copy of it here would never be freed.
-        let (queue, storage) = (replica.queue.downgrade(), self.thread.peers());
-        let past = StoredPast {
+        // The event loop contains the handshakes, so a strong sender would keep its queue open for ever.
+        let queue = queue.downgrade();
+        let for_peers = self.thread.peers();
+        let for_starts = self.thread.peers();
+        StoredPast {
+            peers: self.peers.clone(),
+            starts: self.starts.clone(),
             at_start,
             footprints: Box::new(move || Box::pin(footprints(queue.upgrade()))),
-            record: Box::new(move |starts| storage.set_starts(starts)),
-        };
-        replica.admission.compare_past(self.starts.clone(), past);
-        let storage = self.thread.peers();
-        let record = move |features| storage.set_features(features);
-        replica.admission.recall_features(self.features.clone(), record);
+            record_peers: Box::new(move |peers| {
+                for_peers.set(
+                    peers.into_iter().map(|(id, LogIncarnation(number))| (id, number)).collect(),
+                );
+            }),
+            record_starts: Box::new(move |starts| for_starts.set_starts(starts)),
+        }
     }
 }
 
 /// Asks the event loop with this queue for the footprints in its state.
-async fn footprints(
-    queue: Option<mpsc::Sender<Incoming<ControlRequest>>>,
-) -> Option<Vec<Footprint>> {
+async fn footprints(queue: Option<Queue>) -> Option<Vec<Footprint>> {
     let ((sender, mut footprints), (done, _doing)) =
         (mpsc::unbounded_channel(), oneshot::channel());
     let operation = ControlOperation::Footprints(sender);

@@ -21,6 +21,7 @@ pub(crate) mod handle;
 pub(crate) mod launch;
 mod links;
 mod locator;
+mod memory;
 pub mod metrics;
 mod neighbours;
 pub(crate) mod options;

@@ -98,7 +98,7 @@ impl Neighbours {
     /// congested `links`. Call this once in each round.
     pub fn congested(&mut self, me: ReplicaId, links: ReplicaSet) -> ReplicaSet {
         for id in ReplicaId::all(REPLICAS_MAX) {
-            let flow = self.pulses[id.index()].and_then(|pulse| pulse.flow);
+            let flow = self.pulses[id.index()].map(|pulse| pulse.flow);
             let is_busy =
                 links.contains(id) || flow.is_some_and(|flow| flow.congested.contains(me));
             let rounds = &mut self.congested[id.index()];
@@ -109,7 +109,7 @@ impl Neighbours {
 
     /// Returns for how many rounds a missing decision may be among the large messages on their way to `me`.
     fn rounds_in_transit(&self, me: ReplicaId) -> u32 {
-        let flows = || self.pulses.iter().flatten().filter_map(|pulse| pulse.flow);
+        let flows = || self.pulses.iter().flatten().map(|pulse| pulse.flow);
         if flows().any(|flow| flow.congested.contains(me)) {
             PAUSE_MAX
         } else if flows().any(|flow| flow.sends_to.contains(me)) {

@@ -6,9 +6,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::admission::RejectionReporter;
 use crate::net::bounds::Limits;
 use crate::net::handshake::LogIncarnation;
 use crate::net::listen::{ListenAddress, Port};
+use crate::replica::memory::default_quota;
 use crate::security::credentials::{AccessPolicy, Credentials};
 use crate::security::identity::PeerIdentity;
 use crate::storage::error::StorageError;
@@ -21,7 +23,7 @@ use epaxos_protocol::command::Key;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
-use epaxos_protocol::replica::{Options as ReplicaOptions, ReplyOn, Timeouts};
+use epaxos_protocol::replica::{HOLD_AFTER, Options as ReplicaOptions, ReplyOn, Timeouts};
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
@@ -96,11 +98,25 @@ pub struct ClusterOptions {
     pub panic_at: Option<(ReplicaId, Key)>,
     /// How long the conditions and the crashes of a vanished monitor last.
     pub monitor_timeout: Duration,
+    /// Receives a sentence for each rejection by another replica. `None` logs it as a warning.
+    pub on_rejection: Option<RejectionReporter>,
 }
 
 impl ClusterOptions {
-    /// Returns the default options for `replicas` replicas.
+    /// Returns the defaults of `epaxos-tui replica`, for a cluster of `replicas`.
     pub fn new(replicas: usize) -> Self {
+        Self {
+            batch: true,
+            hold_after: Some(HOLD_AFTER),
+            resumes_snapshots: true,
+            max_store_bytes: default_quota(),
+            ..Self::embedded(replicas)
+        }
+    }
+
+    /// Returns the defaults of a cluster in one process, whose steps a user follows. Its replicas form no
+    /// batches, hold no commands back, and have no quota.
+    pub fn embedded(replicas: usize) -> Self {
         Self {
             replicas,
             endpoints: None,
@@ -131,6 +147,7 @@ impl ClusterOptions {
             max_store_bytes: None,
             panic_at: None,
             monitor_timeout: Duration::from_secs(30),
+            on_rejection: None,
         }
     }
 

@@ -24,8 +24,6 @@ pub(super) struct StoreQuota {
     admitted: u64,
     refused: u64,
     log: Throttle,
-    /// Whether all peers have said that they can execute compactions.
-    pub can_compact: bool,
     /// The rounds for which the records have taken much room.
     crowded: u32,
     /// Their generation at the last look, and for how many earlier looks it was the same.
@@ -101,11 +99,7 @@ impl StoreQuota {
             bytes => format!(", and keeps {bytes} of them to recognize repeated writes"),
         };
         let may_shrink = replica.long_record_bytes() > max_bytes / COMPACTED_PART;
-        let remedy = match (may_shrink, self.can_compact) {
-            (false, _) => "",
-            (true, true) => "retry in a few seconds, ",
-            (true, false) => "start and upgrade all replicas, ",
-        };
+        let remedy = if may_shrink { "retry in a few seconds, " } else { "" };
         let why = format!(
             "the store of {} has no room for a write: it uses {} of {max_bytes} bytes{records}; \
              {remedy}delete keys, or raise --max-store-bytes",
@@ -130,8 +124,7 @@ impl StoreQuota {
         self.pressure = self.pressure.saturating_sub(1);
         let room =
             if self.pressure > 0 { 0 } else { max_bytes.saturating_sub(store_bytes(replica)) };
-        let is_crowded =
-            self.can_compact && replica.long_record_bytes() > room.max(max_bytes / COMPACTED_PART);
+        let is_crowded = replica.long_record_bytes() > room.max(max_bytes / COMPACTED_PART);
         if !is_crowded {
             self.generation = None;
         }
@@ -144,16 +137,6 @@ impl StoreQuota {
         // Each replica waits longer than the one before it, so that usually one proposes.
         (looks >= retry_looks + u32::from(replica.id().0)).then_some(generation)
     }
-}
-
-/// Tells the operator that a replica proposes a compaction, because the first one rules out a rollback.
-pub(super) fn log_compaction(replica: &Replica<Store>) {
-    warn!(
-        "{} proposes a compaction of {} bytes of deduplication records; afterwards, no replica can roll back \
-         to a release without compaction",
-        replica.id(),
-        replica.long_record_bytes()
-    );
 }
 
 /// Returns the approximate memory of the store, in bytes. Short records beyond the keys do not count:

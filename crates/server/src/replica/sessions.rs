@@ -15,7 +15,6 @@ use tracing::info;
 use crate::net::diagnostics::Diagnosis;
 use crate::net::members::{MemberState, MembersError};
 use crate::net::monitor::{MonitorHello, MonitorHost, MonitorStream};
-use crate::net::trouble::TroubleKind;
 use crate::replica::driver::{ControlOperation, MonitorAction, UserOperation};
 use crate::replica::event_throttle::{EXCERPT_BYTES, Subscriber, WHOLE_BYTES};
 use crate::replica::handle::ReplicaHandle;
@@ -67,16 +66,12 @@ impl MonitorHost for MonitorSessions {
         })
     }
 
-    fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {
-        Box::pin(async { Some(self.replica.diagnose().await) })
+    fn diagnose(&self) -> BoxFuture<'_, Diagnosis> {
+        Box::pin(self.replica.diagnose())
     }
 
     fn describe_members(&self) -> BoxFuture<'_, Result<MemberState, MembersError>> {
         Box::pin(self.replica.member_state())
-    }
-
-    fn trouble_kind(&self, trouble: &str) -> Option<TroubleKind> {
-        Some(self.replica.admission.trouble_kind(trouble))
     }
 
     fn change_members(&self, request: ChangeRequest) -> BoxFuture<'_, Result<(), MembersError>> {

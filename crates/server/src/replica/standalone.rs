@@ -14,7 +14,7 @@ use std::sync::atomic::Ordering;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-use crate::admission::{MembershipStatus, RejectionReporter};
+use crate::admission::MembershipStatus;
 use crate::net::bounds::Usage;
 use crate::net::health::Health;
 use crate::net::http::{HttpPage, HttpPages, PLAIN_TEXT, serve_http};
@@ -49,23 +49,11 @@ impl Standalone {
         subscriber: Option<Subscriber>,
         runtime: &Handle,
     ) -> Result<Standalone, StartError> {
-        Self::start_with_callback(options, id, subscriber, RejectionReporter::default(), runtime)
-    }
-
-    /// Like [`Standalone::start`], and calls `on_rejection` when another replica rejects this one.
-    pub fn start_with_callback(
-        options: &ClusterOptions,
-        id: ReplicaId,
-        subscriber: Option<Subscriber>,
-        on_rejection: RejectionReporter,
-        runtime: &Handle,
-    ) -> Result<Standalone, StartError> {
         let _runtime = runtime.enter();
         let endpoints = options.endpoints.clone().unwrap_or_default();
         let context = ClusterContext::new(options, endpoints, subscriber)?;
         let context = ClusterContext {
             distance: Distance::Network,
-            on_rejection,
             joins: options.join,
             listening: options.listen.is_none().then(|| options.clone()),
             ..context

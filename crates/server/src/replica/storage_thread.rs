@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::mpsc;
 use tracing::error;
 
-use crate::net::handshake::history::{KnownFeatures, Starts};
+use crate::net::handshake::history::Starts;
 use crate::replica::storage_stats::{StorageCounters, StorageStats};
 use crate::replica::storage_writer::{StorageWriter, Stored};
 use crate::storage::error::StorageCause;
@@ -45,8 +45,6 @@ enum StorageRequest {
     SetPeers(Vec<(ReplicaId, u128)>),
     /// Replaces the known starts.
     SetStarts(Starts),
-    /// Replaces the known features.
-    SetFeatures(KnownFeatures),
     /// Begins a checkpoint of the state after the earlier entries, and contains a copy of this state
     /// if it is small.
     BeginCheckpoint(Option<Box<StoredState<Store>>>),
@@ -80,11 +78,6 @@ impl PeerStorage {
     /// Replaces the stored starts.
     pub fn set_starts(&self, starts: Starts) {
         self.0.send(StorageRequest::SetStarts(starts));
-    }
-
-    /// Replaces the stored features.
-    pub(super) fn set_features(&self, features: KnownFeatures) {
-        self.0.send(StorageRequest::SetFeatures(features));
     }
 }
 
@@ -182,7 +175,6 @@ impl StorageWork {
                     StorageRequest::Append(entry) => changes.entries.push(*entry),
                     StorageRequest::SetPeers(known) => changes.peers = Some(known),
                     StorageRequest::SetStarts(known) => changes.starts = Some(known),
-                    StorageRequest::SetFeatures(known) => self.writer.features = Some(known),
                     StorageRequest::BeginCheckpoint(copy) => {
                         begun = Some(copy);
                         // The state does not contain the next entries.

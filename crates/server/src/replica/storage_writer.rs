@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::time::Instant;
 use tracing::info;
 
-use crate::net::handshake::history::KnownFeatures;
 use crate::replica::storage_stats::StorageCounters;
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChanges};
@@ -31,8 +30,6 @@ pub struct StorageWriter {
     /// Whether the event loop should begin a checkpoint.
     is_checkpoint_due: Arc<AtomicBool>,
     checkpoint: CheckpointStage,
-    /// New features of peers, for the next write.
-    pub(super) features: Option<KnownFeatures>,
 }
 
 /// The stage of the next checkpoint.
@@ -62,7 +59,6 @@ impl StorageWriter {
             failure: None,
             is_checkpoint_due,
             checkpoint: CheckpointStage::None,
-            features: None,
         }
     }
 
@@ -95,11 +91,11 @@ impl StorageWriter {
 
     /// Asks for a checkpoint if the journal is long after the write.
     fn try_write(&mut self, changes: &StorageChanges) -> Result<(), StorageError> {
-        if changes.is_empty() && self.features.is_none() {
+        if changes.is_empty() {
             return Ok(());
         }
         let begin = Instant::now();
-        self.storage.write_with(changes, self.features.take().as_ref())?;
+        self.storage.write(changes)?;
         self.stored += changes.entries.len() as u64;
         self.counters.add(begin.elapsed(), self.storage.journal_bytes());
         if changes.checkpoint.is_some() {

@@ -32,8 +32,6 @@ pub struct Journal {
     active: usize,
     /// The latest settings.
     settings: v1::JournalSettings,
-    /// The latest features. The released types of records and settings cannot gain them as a field.
-    features: v1::JournalFeatures,
     /// Whether the marks are to confirm the last record when the journal is closed.
     needs_marks: bool,
 }
@@ -60,24 +58,16 @@ impl Segment {
     }
 
     /// Reads the records of a file up to the first one that does not continue the others. Returns
-    /// the latest settings and features as well.
-    fn read(
-        file: &RecordFile,
-    ) -> Result<(Self, (v1::JournalSettings, v1::JournalFeatures)), StorageCause> {
+    /// the latest settings as well.
+    fn read(file: &RecordFile) -> Result<(Self, v1::JournalSettings), StorageCause> {
         let mut segment = Self::new(file, file.first_number()?);
         let mut latest = v1::JournalSettings::default();
-        let mut features = v1::JournalFeatures::default();
         let invalid = |_| InvalidPart("a record of the journal");
         while let Some(record) = segment.file.read(segment.position)?
             && record.number == segment.end
         {
             // The type has no entries, so this skips them.
             let settings = v1::JournalSettings::decode(record.body.as_slice()).map_err(invalid)?;
-            let named = v1::JournalFeatures::decode(record.body.as_slice()).map_err(invalid)?;
-            // An earlier release stores its start without features, and may then miss the rollback of a peer.
-            if !named.peers.is_empty() || settings.starts.is_some() {
-                features = named;
-            }
             latest = v1::JournalSettings {
                 checkpoint: settings.checkpoint.or(latest.checkpoint),
                 peers: settings.peers.or(latest.peers),
@@ -86,7 +76,7 @@ impl Segment {
             };
             segment.advance(record.next);
         }
-        Ok((if segment.bytes() == 0 { Self::new(file, 0) } else { segment }, (latest, features)))
+        Ok((if segment.bytes() == 0 { Self::new(file, 0) } else { segment }, latest))
     }
 
     fn has_marks(&self) -> bool {
@@ -110,9 +100,8 @@ impl Journal {
         let ((first, older), (second, newer)) =
             (Segment::read(&files[0])?, Segment::read(&files[1])?);
         let active = usize::from(second.end > first.end);
-        let (settings, features) = if active == 0 { older } else { newer };
-        let journal =
-            Self { segments: [first, second], active, settings, features, needs_marks: false };
+        let settings = if active == 0 { older } else { newer };
+        let journal = Self { segments: [first, second], active, settings, needs_marks: false };
         journal.check_complete()?;
         Ok(journal)
     }
@@ -120,8 +109,7 @@ impl Journal {
     /// Returns a journal without records, whatever the files contain.
     pub(super) fn empty(files: &[RecordFile; 2], settings: v1::JournalSettings) -> Self {
         let segments = files.each_ref().map(|file| Segment::new(file, 0));
-        let features = v1::JournalFeatures::default();
-        Self { segments, active: 0, settings, features, needs_marks: false }
+        Self { segments, active: 0, settings, needs_marks: false }
     }
 
     /// Writes the marks and the settings of an [empty](Journal::empty) journal.
@@ -187,11 +175,6 @@ impl Journal {
         &self.settings
     }
 
-    /// Returns the latest features.
-    pub(super) fn features(&self) -> &v1::JournalFeatures {
-        &self.features
-    }
-
     /// Returns the first record that the valid checkpoint does not cover. 0 without a checkpoint.
     fn first_needed(&self) -> u64 {
         self.settings.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.end)
@@ -215,19 +198,7 @@ impl Journal {
     }
 
     /// Adds a record. Returns after it is on the disk.
-    pub fn append(&mut self, record: v1::JournalRecord) -> Result<(), StorageCause> {
-        self.append_with(record, None)
-    }
-
-    /// Like [`Journal::append`], with the features if they have changed.
-    pub(super) fn append_with(
-        &mut self,
-        mut record: v1::JournalRecord,
-        mut features: Option<v1::JournalFeatures>,
-    ) -> Result<(), StorageCause> {
-        if let Some(features) = &features {
-            self.features = features.clone();
-        }
+    pub fn append(&mut self, mut record: v1::JournalRecord) -> Result<(), StorageCause> {
         if let Some(checkpoint) = &record.checkpoint {
             self.settings.checkpoint = Some(*checkpoint);
         }
@@ -236,7 +207,6 @@ impl Journal {
         }
         if let Some(starts) = &record.starts {
             self.settings.starts = Some(starts.clone());
-            features = Some(self.features.clone());
         }
         self.settings.installation = record.installation.or(self.settings.installation);
         let segment = &mut self.segments[self.active];
@@ -246,14 +216,10 @@ impl Journal {
                 self.settings.clone();
             record.installation = installation;
             (record.checkpoint, record.peers, record.starts) = (checkpoint, peers, starts);
-            features = Some(self.features.clone());
         }
         self.needs_marks = false;
-        let features = features.unwrap_or_default();
-        let length = record.encoded_len() + features.encoded_len();
-        let encode = |bytes: &mut Vec<u8>| {
-            record.encode(bytes).and_then(|()| features.encode(bytes)).expect("a vector has room");
-        };
+        let length = record.encoded_len();
+        let encode = |bytes: &mut Vec<u8>| record.encode(bytes).expect("a vector has room");
         let next =
             segment.file.write_with(segment.position, segment.end, length, GROWTH, encode)?;
         if segment.has_marks() {

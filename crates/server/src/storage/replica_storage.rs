@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tracing::info;
 
-use crate::net::handshake::history::{KnownFeatures, PeerFeatures, Starts};
+use crate::net::handshake::history::Starts;
 use crate::storage::error::{FORMAT_VERSION, StorageCause, StorageError};
 use crate::storage::folder::{self, FILES, Media};
 use crate::storage::format::{from_replica, to_entries};
@@ -18,7 +18,7 @@ use crate::storage::state_files::{StateBase, StateFiles};
 use crate::storage::{checkpoint, installation, v1};
 use crate::world::medium::Medium;
 use epaxos_protocol::epoch::{Incarnation, Membership};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
@@ -188,23 +188,10 @@ impl ReplicaStorage {
     /// Writes changes. Returns after they are on the disk. If the process or the system stops
     /// before that, the files contain either all of them or none.
     pub fn write(&mut self, changes: &StorageChanges) -> Result<(), StorageError> {
-        self.write_with(changes, None)
+        self.append(changes).map_err(|cause| self.error(cause))
     }
 
-    /// Like [`ReplicaStorage::write`], with the known features if they have changed.
-    pub(crate) fn write_with(
-        &mut self,
-        changes: &StorageChanges,
-        features: Option<&KnownFeatures>,
-    ) -> Result<(), StorageError> {
-        self.append(changes, features).map_err(|cause| self.error(cause))
-    }
-
-    fn append(
-        &mut self,
-        changes: &StorageChanges,
-        features: Option<&KnownFeatures>,
-    ) -> Result<(), StorageCause> {
+    fn append(&mut self, changes: &StorageChanges) -> Result<(), StorageCause> {
         let StorageChanges { entries, peers, checkpoint, starts } = changes;
         // An installation replaces the effects of all earlier entries.
         let last = entries.iter().rposition(|entry| entry.installed.is_some());
@@ -219,7 +206,7 @@ impl ReplicaStorage {
             checkpoint: checkpoint.as_ref().map(|NewCheckpoint(checkpoint)| *checkpoint),
             starts: starts.clone().map(to_starts),
         };
-        self.files.journal.append_with(record, features.map(to_features))?;
+        self.files.journal.append(record)?;
         if checkpoint.is_some() {
             self.measure_checkpoint()?;
         }
@@ -296,20 +283,8 @@ impl ReplicaStorage {
     /// Returns the known starts of this replica and of the others.
     pub fn starts(&self) -> Starts {
         let stored = self.files.journal.settings().starts.clone().unwrap_or_default();
-        let is_stored = |id: &ReplicaId| stored.transacting.contains(&id.0.into());
-        let transacting = ReplicaId::all(REPLICAS_MAX).filter(is_stored).collect();
         let holders = stored.holders.iter().map(|bytes| from_holder(bytes)).collect();
-        Starts { holders, own: stored.own, peers: stored.peers, transacting, origin: stored.origin }
-    }
-
-    /// Returns the known features of other replicas.
-    pub(crate) fn features(&self) -> Result<KnownFeatures, StorageError> {
-        let peers = self.files.journal.features().peers.iter().map(|peer| {
-            let id = from_replica(peer.replica).map_err(|part| self.error(part.into()))?;
-            let names = peer.names.iter().cloned().collect();
-            Ok((id, PeerFeatures { holder: from_holder(&peer.holder), names }))
-        });
-        peers.collect()
+        Starts { holders, own: stored.own, peers: stored.peers, origin: stored.origin }
     }
 
     /// Returns an error that names this folder.
@@ -322,19 +297,9 @@ fn from_holder(bytes: &[u8]) -> Incarnation {
     Incarnation(bytes.try_into().map_or(0, u128::from_le_bytes))
 }
 
-fn to_features(features: &KnownFeatures) -> v1::JournalFeatures {
-    let peers = features.iter().map(|(id, PeerFeatures { holder, names })| v1::PeerFeatures {
-        replica: id.0.into(),
-        holder: holder.0.to_le_bytes().to_vec(),
-        names: names.iter().cloned().collect(),
-    });
-    v1::JournalFeatures { peers: peers.collect() }
-}
-
-fn to_starts(Starts { own, peers, holders, transacting, origin }: Starts) -> v1::KnownStarts {
-    let transacting = transacting.iter().map(|id| id.0.into()).collect();
+fn to_starts(Starts { own, peers, holders, origin }: Starts) -> v1::KnownStarts {
     let holders = holders.iter().map(|it| it.0.to_le_bytes().to_vec()).collect();
-    v1::KnownStarts { own, peers, holders, transacting, origin }
+    v1::KnownStarts { own, peers, holders, origin }
 }
 
 fn to_peers(peers: &[(ReplicaId, u128)]) -> v1::Peers {
@@ -343,38 +308,4 @@ fn to_peers(peers: &[(ReplicaId, u128)]) -> v1::Peers {
         incarnation: incarnation.to_le_bytes().to_vec(),
     });
     v1::Peers { peers: peers.collect() }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_latest_features_outlast_restarts_and_checkpoints_but_no_rollback() {
-        let folder = tempfile::tempdir().unwrap();
-        let identity = StorageIdentity { replica: ReplicaId(0), replicas: 3, incarnation: 1 };
-        let open = || ReplicaStorage::open(folder.path(), identity).unwrap();
-        let known = |name: &str| {
-            let features = PeerFeatures { holder: Incarnation(7), names: [name.to_owned()].into() };
-            KnownFeatures::from([(ReplicaId(2), features)])
-        };
-        assert_eq!(open().features().unwrap(), KnownFeatures::new());
-        for name in ["earlier", "later"] {
-            open().write_with(&StorageChanges::default(), Some(&known(name))).unwrap();
-        }
-        for _ in 0..4 {
-            let mut storage = open();
-            assert_eq!(storage.features().unwrap(), known("later"));
-            let source = storage.begin_checkpoint().unwrap();
-            let checkpoint = Some(source.write(&Options::new(ReplicaId(0), 3), || false).unwrap());
-            storage.write(&StorageChanges { checkpoint, ..StorageChanges::default() }).unwrap();
-        }
-
-        let start = StorageChanges { starts: Some(Starts::default()), ..StorageChanges::default() };
-        open().write(&start).unwrap();
-        assert_eq!(open().features().unwrap(), known("later"));
-        // An earlier release writes this record when it starts.
-        open().write_with(&start, Some(&KnownFeatures::new())).unwrap();
-        assert_eq!(open().features().unwrap(), KnownFeatures::new());
-    }
 }

@@ -40,7 +40,8 @@ pub struct TestCluster {
 impl TestCluster {
     /// Starts a cluster after other tests of this process have finished.
     pub async fn start(recover_after: Option<Duration>) -> Self {
-        Self::with_options(ClusterOptions { recover_after, ..ClusterOptions::new(REPLICAS) }).await
+        Self::with_options(ClusterOptions { recover_after, ..ClusterOptions::embedded(REPLICAS) })
+            .await
     }
 
     /// Starts a cluster with these limits for clients, after other tests of this process have
@@ -49,7 +50,7 @@ impl TestCluster {
         Self::with_options(ClusterOptions {
             recover_after: None,
             limits,
-            ..ClusterOptions::new(REPLICAS)
+            ..ClusterOptions::embedded(REPLICAS)
         })
         .await
     }

@@ -71,7 +71,7 @@ async fn call(address: &str, method: &str, message: &impl Message, timeout: &str
 #[tokio::test(flavor = "multi_thread")]
 async fn every_call_ends_with_deadline_exceeded_after_its_deadline() {
     // The cluster is paused, so no call receives an answer.
-    let cluster = start(&ClusterOptions { paused: true, ..ClusterOptions::new(3) });
+    let cluster = start(&ClusterOptions { paused: true, ..ClusterOptions::embedded(3) });
     let address = cluster.endpoint(ReplicaId(1));
     let write = PutRequest { key: "x".into(), value: b"v".to_vec(), ..PutRequest::default() };
     let read = GetRequest { key: "x".into(), ..GetRequest::default() };
@@ -98,7 +98,7 @@ async fn every_call_ends_with_deadline_exceeded_after_its_deadline() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_call_before_its_deadline_receives_its_answer() {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let address = cluster.endpoint(ReplicaId(1));
     for timeout in ["99999999H", "60S", "1M", "nonsense"] {
         assert_eq!(call(address, "Replica/Propose", &put("x"), timeout).await, "0", "{timeout}");
@@ -111,7 +111,7 @@ const LARGE: usize = 1 << 20;
 /// Starts a cluster that stores `count` values of the maximum size, under the keys `large-0`,
 /// `large-1` and so on.
 async fn with_large_values(count: usize) -> (EmbeddedCluster, Channel) {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let endpoint = format!("http://{}", cluster.endpoint(ReplicaId(0)));
     let channel = Channel::from_shared(endpoint).unwrap().connect().await.unwrap();
     for number in 0..count {

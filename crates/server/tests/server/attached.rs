@@ -18,7 +18,7 @@ use epaxos_server::live::cluster::LiveCluster;
 #[test]
 fn an_attached_run_is_reproducible_from_its_first_snapshot() {
     // Leaders ask all replicas, because one of them will be down.
-    let options = ClusterOptions { thrifty: false, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { thrifty: false, ..ClusterOptions::embedded(3) };
     let mut owner = start_live(&options, false).expect("free ports");
     perform(&mut owner, "put x 1\nput y 1 @R1\nsettle\nhold kind=Commit\nput x 2\nsettle");
 
@@ -39,7 +39,7 @@ fn an_attached_run_is_reproducible_from_its_first_snapshot() {
 /// Each monitor follows the network conditions that another one sets, and knows who did.
 #[test]
 fn monitors_see_who_changes_the_network_conditions() {
-    let mut owner = start_live(&ClusterOptions::new(3), false).expect("free ports");
+    let mut owner = start_live(&ClusterOptions::embedded(3), false).expect("free ports");
     let mut guests = ["ann", "bob"].map(|name| attach(&owner.view().config.endpoints, name, false));
     perform(&mut guests[0], "pause");
     perform(&mut guests[0], "cut R0 R1");
@@ -91,7 +91,7 @@ fn an_attached_monitor_sees_causes_before_their_effects() {
 
 #[test]
 fn a_monitor_receives_a_bounded_part_of_a_large_store() {
-    let mut owner = start_live(&ClusterOptions::new(3), false).expect("free ports");
+    let mut owner = start_live(&ClusterOptions::embedded(3), false).expect("free ports");
     for key in 0..100 {
         let put = Operation::put(&format!("k{key:02}"), &"v".repeat(100_000));
         owner.propose(ReplicaId(0), vec![put]).expect("R0 is up");
@@ -113,7 +113,7 @@ fn a_monitor_receives_a_bounded_part_of_a_large_store() {
 #[test]
 #[ignore = "long"]
 fn long_a_monitor_that_attaches_to_a_busy_cluster_keeps_no_message_in_flight() {
-    let mut owner = start_live(&ClusterOptions::new(5), false).expect("free ports");
+    let mut owner = start_live(&ClusterOptions::embedded(5), false).expect("free ports");
     let endpoints = owner.view().config.endpoints.clone();
     let guests = std::thread::scope(|scope| {
         let attaching = scope.spawn(|| ["guest"; 8].map(|it| attach(&endpoints, it, false)));

@@ -41,7 +41,8 @@ fn command(cluster: &mut LiveCluster, session: &mut Session, line: &str) -> Vec<
 #[ignore = "long"]
 fn long_a_running_cluster_stops_before_the_next_delivery() {
     for at in ["path=slow", "component>1", "kind=AcceptReply", "event=execute key=hot", "Commit"] {
-        let mut cluster = start_live(&ClusterOptions::new(REPLICAS), false).expect("free ports");
+        let mut cluster =
+            start_live(&ClusterOptions::embedded(REPLICAS), false).expect("free ports");
         let mut session = Session::default();
         command(&mut cluster, &mut session, &format!("break {at}"));
         // A running cluster may decide each command before the next one arrives. In a pause, all
@@ -75,7 +76,7 @@ fn long_a_running_cluster_stops_before_the_next_delivery() {
 #[test]
 #[ignore = "long"]
 fn long_a_timer_that_meets_a_breakpoint_stops_the_cluster() {
-    let mut cluster = start_live(&ClusterOptions::new(REPLICAS), false).expect("free ports");
+    let mut cluster = start_live(&ClusterOptions::embedded(REPLICAS), false).expect("free ports");
     let mut session = Session::default();
     for line in ["break event=timer", "crash R1", "put x 1 @R0", "put y 1 @R4"] {
         command(&mut cluster, &mut session, line);
@@ -152,7 +153,7 @@ proptest! {
 
 #[test]
 fn a_removed_breakpoint_stops_nothing() {
-    let mut cluster = start_live(&ClusterOptions::new(3), false).expect("free ports");
+    let mut cluster = start_live(&ClusterOptions::embedded(3), false).expect("free ports");
     let mut session = Session::default();
     let lines = ["break path=fast", "unbreak path=fast", "put x 1", "settle"];
     let output: Vec<_> =

@@ -80,12 +80,12 @@ impl<C: Cluster> Script<C> {
 }
 
 fn live(replicas: usize) -> Script<LiveCluster> {
-    Script::new(start_live(&ClusterOptions::new(replicas), false).expect("free ports"))
+    Script::new(start_live(&ClusterOptions::embedded(replicas), false).expect("free ports"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_can_read_and_write_at_any_replica() {
-    let cluster = start(&ClusterOptions::new(5));
+    let cluster = start(&ClusterOptions::embedded(5));
     for writer in 0..5 {
         let key = format!("k{writer}");
         kv(&cluster, writer).await.put(put(&key, "v")).await.unwrap();
@@ -104,7 +104,7 @@ async fn clients_can_read_and_write_at_any_replica() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invalid_request_is_rejected_with_a_reason_and_counted() {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let mut client = kv(&cluster, 0).await;
     let error = client.put(put("", "v")).await.unwrap_err();
     assert_eq!(error.code(), Code::InvalidArgument);
@@ -121,7 +121,7 @@ async fn an_invalid_request_is_rejected_with_a_reason_and_counted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_repeated_request_takes_effect_once_at_any_replica() {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let named = |key: &str, value: &str, number| wire::PutRequest {
         identity: "ann".into(),
         number: Some(number),
@@ -178,7 +178,7 @@ fn long_concurrent_clients_get_their_own_answers_and_all_stores_are_equal() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_proposal_of_a_stream_has_one_answer() {
-    let cluster = start(&ClusterOptions { batch: true, ..ClusterOptions::new(3) });
+    let cluster = start(&ClusterOptions { batch: true, ..ClusterOptions::embedded(3) });
     let endpoint = format!("http://{}", cluster.endpoint(ReplicaId(0)));
     let mut client = ReplicaClient::connect(endpoint).await.unwrap();
     let request = |number: u64| wire::ProposeRequest {
@@ -211,7 +211,7 @@ async fn each_proposal_of_a_stream_has_one_answer() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_kind_of_call_fails_when_its_replica_crashes() {
-    let cluster = start(&ClusterOptions { paused: true, ..ClusterOptions::new(3) });
+    let cluster = start(&ClusterOptions { paused: true, ..ClusterOptions::embedded(3) });
     let endpoint = format!("http://{}", cluster.endpoint(ReplicaId(1)));
     let mut client = ReplicaClient::connect(endpoint).await.unwrap();
     let put = || wire::operation::Kind::Put(wire::Put { key: "x".into(), value: b"1".to_vec() });
@@ -261,7 +261,7 @@ fn a_batch_is_one_instance() {
 #[test]
 fn held_messages_can_be_delivered_dropped_and_duplicated() {
     // Without recovery, no replica replaces the held messages.
-    let options = ClusterOptions { recover_after: None, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { recover_after: None, ..ClusterOptions::embedded(3) };
     let mut script = Script::new(start_live(&options, false).expect("free ports"));
     script.run("hold kind=Commit\nput x 1 @R0\nsettle");
     assert_eq!(script.take_output(), ["put x 1 = ok"], "the leader needs no Commit");
@@ -318,7 +318,7 @@ fn a_pause_holds_all_messages_and_stops_the_clocks() {
 #[test]
 fn a_delayed_commit_arrives_later() {
     let commit_delay = Some(Duration::from_millis(50));
-    let options = ClusterOptions { commit_delay, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { commit_delay, ..ClusterOptions::embedded(3) };
     let mut script = Script::new(start_live(&options, false).unwrap());
     script.run("put x 1 @R0\nsettle");
     assert_eq!(script.take_output(), ["put x 1 = ok"]);
@@ -359,7 +359,7 @@ fn a_live_cluster_in_lockstep_matches_the_simulator() {
 fn check_lockstep(replicas: usize, script: &str) {
     let mut simulated =
         Script::new(sim::cluster::SimulatedCluster::new(ClusterConfig::new(replicas)));
-    let live = start_live(&ClusterOptions::new(replicas), true).unwrap();
+    let live = start_live(&ClusterOptions::embedded(replicas), true).unwrap();
     let mut lockstep = Script::new(live);
     simulated.run(script);
     lockstep.run(script);
@@ -407,7 +407,7 @@ proptest! {
 
 #[test]
 fn serve_reports_events_answers_and_the_end_of_each_command() {
-    let cluster = start_live(&ClusterOptions::new(3), false).unwrap();
+    let cluster = start_live(&ClusterOptions::embedded(3), false).unwrap();
     let (sender, requests) = mpsc::unbounded_channel();
     let (reports, mut received_reports) = mpsc::unbounded_channel();
     let thread = std::thread::spawn(move || serve(cluster, requests, &reports));
@@ -442,7 +442,7 @@ fn serve_reports_events_answers_and_the_end_of_each_command() {
 
 #[test]
 fn serve_ends_with_its_monitor_even_during_a_command() {
-    let cluster = start_live(&ClusterOptions::new(3), false).unwrap();
+    let cluster = start_live(&ClusterOptions::embedded(3), false).unwrap();
     let (sender, requests) = mpsc::unbounded_channel();
     let (reports, received_reports) = mpsc::unbounded_channel();
     let thread = std::thread::spawn(move || serve(cluster, requests, &reports));
@@ -458,7 +458,7 @@ async fn a_port_in_use_causes_an_error() {
     let endpoint = taken.local_addr().unwrap().to_string();
     let mut endpoints = vec!["127.0.0.1:0".to_owned(); 3];
     endpoints[1] = endpoint.clone();
-    let options = ClusterOptions { endpoints: Some(endpoints), ..ClusterOptions::new(3) };
+    let options = ClusterOptions { endpoints: Some(endpoints), ..ClusterOptions::embedded(3) };
     let error = start_embedded(&options, None).unwrap_err();
     assert!(matches!(error, StartError::PortInUse { .. }));
     let reason = "the port is in use, perhaps by another cluster";
@@ -468,10 +468,10 @@ async fn a_port_in_use_causes_an_error() {
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_options_are_rejected() {
     let error = |options: ClusterOptions| start_embedded(&options, None).unwrap_err().to_string();
-    assert_eq!(error(ClusterOptions::new(4)), "a cluster has 3, 5, 7 or 9 replicas, not 4");
+    assert_eq!(error(ClusterOptions::embedded(4)), "a cluster has 3, 5, 7 or 9 replicas, not 4");
     let endpoints = |endpoints: &[&str]| ClusterOptions {
         endpoints: Some(endpoints.iter().map(ToString::to_string).collect()),
-        ..ClusterOptions::new(3)
+        ..ClusterOptions::embedded(3)
     };
     let message = error(endpoints(&["nowhere"]));
     assert_eq!(message, "\"nowhere\" is not an address such as localhost:7000");
@@ -481,7 +481,7 @@ async fn invalid_options_are_rejected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_malformed_message_ends_only_its_stream() {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let endpoint = format!("http://{}", cluster.endpoint(ReplicaId(0)));
     let mut peer = ReplicaClient::connect(endpoint).await.unwrap();
     let id = |sender| Some(wire::MessageId { sender, number: 0, copy: 0 });
@@ -517,7 +517,7 @@ async fn the_server_supports_reflection_and_health_checks() {
     use tonic_reflection::pb::v1::server_reflection_request::MessageRequest;
     use tonic_reflection::pb::v1::server_reflection_response::MessageResponse;
 
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let endpoint = format!("http://{}", cluster.endpoint(ReplicaId(2)));
     let channel = Channel::from_shared(endpoint).unwrap().connect().await.unwrap();
     let mut health = HealthClient::new(channel.clone());
@@ -545,7 +545,8 @@ async fn the_server_supports_reflection_and_health_checks() {
 #[tokio::test(flavor = "multi_thread")]
 async fn standalone_replicas_connect_to_peers_that_start_late() {
     let ports = Ports::reserve(3);
-    let options = ClusterOptions { endpoints: Some(ports.endpoints()), ..ClusterOptions::new(3) };
+    let options =
+        ClusterOptions { endpoints: Some(ports.endpoints()), ..ClusterOptions::embedded(3) };
     let start = |id| Standalone::start(&options, ReplicaId(id), None, &Handle::current()).unwrap();
     // R2 asks R0 first, which has not started yet.
     let (r1, r2) = (start(1), start(2));
@@ -575,7 +576,7 @@ async fn standalone_replicas_connect_to_peers_that_start_late() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_with_waiting_clients_stops_within_seconds() {
-    let options = ClusterOptions { paused: true, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { paused: true, ..ClusterOptions::embedded(3) };
     let cluster = start(&options);
     let mut client = kv(&cluster, 0).await;
     let waiting = tokio::spawn(async move { client.put(put("x", "1")).await });

@@ -84,7 +84,7 @@ async fn read_until_equal(cluster: &EmbeddedCluster, key: &str) -> Outcome {
 async fn long_acknowledged_writes_survive_crashes() {
     let options = ClusterOptions {
         recover_after: Some(Duration::from_millis(150)),
-        ..ClusterOptions::new(REPLICAS)
+        ..ClusterOptions::embedded(REPLICAS)
     };
     let cluster = Arc::new(start_embedded(&options, None).expect("free ports"));
     let (end, ended) = tokio::sync::watch::channel(false);

@@ -31,7 +31,7 @@ fn put(number: u64) -> Command {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_command_with_two_waiting_clients_counts_once() {
-    let cluster = start_embedded(&ClusterOptions::new(3), None).unwrap();
+    let cluster = start_embedded(&ClusterOptions::embedded(3), None).unwrap();
     let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
     let outcomes = client.propose_batch(&[put(1), put(2), put(1)]).await.unwrap();
     assert_eq!(outcomes, [Outcome::Written, Outcome::Written, Outcome::Written]);
@@ -46,7 +46,7 @@ async fn a_command_with_two_waiting_clients_counts_once() {
 /// Each call wakes the event loop. With one worker, Tokio runs the loop before the next call.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn concurrent_calls_share_instances() {
-    let options = ClusterOptions { batch: true, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { batch: true, ..ClusterOptions::embedded(3) };
     let cluster = start_embedded(&options, None).unwrap();
     let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
     let calls = (0..400).map(|number| {
@@ -65,7 +65,7 @@ async fn concurrent_calls_share_instances() {
 async fn only_a_monitor_that_has_paused_a_replica_resets_its_breakpoint() {
     let (reports, _received) = mpsc::unbounded_channel();
     let subscriber = Some(Subscriber::from(reports));
-    let cluster = start_embedded(&ClusterOptions::new(3), subscriber).unwrap();
+    let cluster = start_embedded(&ClusterOptions::embedded(3), subscriber).unwrap();
     let set = async |replica, paused| {
         let breakpoints = vec![Query::term("key=k1").unwrap()];
         let conditions = NetworkConditions { paused, breakpoints, ..NetworkConditions::default() };

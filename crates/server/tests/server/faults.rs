@@ -51,7 +51,8 @@ impl LiveSession {
 fn long_stores_are_equal_after_loss_duplicates_and_delays() {
     // A short recovery delay, so that the test ends soon.
     let recover_after = Some(Duration::from_millis(300));
-    let mut live = LiveSession::start(&ClusterOptions { recover_after, ..ClusterOptions::new(5) });
+    let mut live =
+        LiveSession::start(&ClusterOptions { recover_after, ..ClusterOptions::embedded(5) });
     live.run("loss 10\ndup 30\ndelay 0ms..4ms\nburst 100 keys=5 conflict=30\nsleep 2s\nheal");
     // No client sends further commands. A replica that has missed a Commit asks the other replicas
     // for it.
@@ -94,7 +95,7 @@ fn the_rate_of_duplicates_is_correct_under_load() {
 
 #[test]
 fn duplicates_made_by_a_command_and_by_a_rule_have_different_names() {
-    let mut live = LiveSession::start(&ClusterOptions::new(3));
+    let mut live = LiveSession::start(&ClusterOptions::embedded(3));
     live.run("pause\nput x 1\ndup kind=PreAccept\ndup 100\nrun\nsettle");
     let log = &live.cluster.view().log;
     let duplicates = log.iter().filter_map(|entry| match &entry.step.input {
@@ -108,7 +109,7 @@ fn duplicates_made_by_a_command_and_by_a_rule_have_different_names() {
 /// Starts five replicas. R2 panics when it processes the key `boom`.
 fn start_with_panic(recover_after: Option<Duration>) -> LiveSession {
     let panic_at = Some((ReplicaId(2), "boom".into()));
-    LiveSession::start(&ClusterOptions { recover_after, panic_at, ..ClusterOptions::new(5) })
+    LiveSession::start(&ClusterOptions { recover_after, panic_at, ..ClusterOptions::embedded(5) })
 }
 
 /// Waits until `count` answers have arrived, and returns them.

@@ -16,7 +16,7 @@ use crate::support::live::start_embedded;
 /// One thread lets the requests arrive together.
 #[tokio::test]
 async fn the_last_commits_leave_without_a_further_message() {
-    let options = ClusterOptions { batch: false, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { batch: false, ..ClusterOptions::embedded(3) };
     let cluster = start_embedded(&options, None).unwrap();
     let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
     let (sender, mut status) = mpsc::unbounded_channel();

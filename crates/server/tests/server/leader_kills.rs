@@ -233,7 +233,7 @@ async fn play(kills: Vec<Kill>) -> Tally {
     let seed = kills.first().map_or(0, |kill| kill.number);
     // The shortest possible delay: see `Timeouts::patient`.
     let recover_after = Some(Duration::from_millis(600));
-    let options = ClusterOptions { recover_after, seed, ..ClusterOptions::new(REPLICAS) };
+    let options = ClusterOptions { recover_after, seed, ..ClusterOptions::embedded(REPLICAS) };
     let cluster = start_embedded(&options, Some(reports.into())).expect("free ports");
     let cluster = Arc::new(cluster);
     let observer = Observer::new(cluster.config().clone(), events);

@@ -53,7 +53,7 @@ impl Monitor {
 
 #[test]
 fn a_load_runs_between_the_commands_of_a_monitor_and_keeps_its_answers() {
-    let cluster = start_live(&ClusterOptions::new(3), false).expect("free ports");
+    let cluster = start_live(&ClusterOptions::embedded(3), false).expect("free ports");
     let view = View::new(cluster.view().config.clone());
     let mut monitor = Monitor { cluster: spawn(cluster).expect("a thread"), view, answers: 0 };
     monitor.command("load 100/s conflict=20");
@@ -79,7 +79,7 @@ fn a_load_runs_between_the_commands_of_a_monitor_and_keeps_its_answers() {
 
 #[test]
 fn an_attached_script_proposes_a_load_unless_it_is_read_only() {
-    let owner = start_live(&ClusterOptions::new(3), false).expect("free ports");
+    let owner = start_live(&ClusterOptions::embedded(3), false).expect("free ports");
     let refused =
         try_perform(&mut attach(&owner.view().config.endpoints, "guest", true), "load 5/s");
     assert_eq!(refused, Err("this monitor is attached with --read-only".to_owned()));
@@ -120,7 +120,7 @@ fn only_the_commands_of_monitors_get_an_instance_each() {
 #[expect(clippy::disallowed_methods, reason = "compares the replicas' clocks with the real one")]
 #[ignore = "long"]
 fn long_slow_motion_repeats_no_request_and_slows_a_replica_that_joins() {
-    let mut cluster = start_live(&ClusterOptions::new(3), false).expect("a cluster");
+    let mut cluster = start_live(&ClusterOptions::embedded(3), false).expect("a cluster");
     let start = std::time::Instant::now();
     let answers = perform(&mut cluster, "slow 1s\nput x 1\nsettle");
     assert_eq!(answers, ["put x 1 = ok"]);

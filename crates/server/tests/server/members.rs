@@ -20,7 +20,7 @@ use crate::support::waiting::wait_for;
 #[test]
 #[ignore = "long"]
 fn long_changes_under_load_replay_and_rerun() {
-    let mut cluster = start_live(&ClusterOptions::new(3), false).unwrap();
+    let mut cluster = start_live(&ClusterOptions::embedded(3), false).unwrap();
     let run_tree = record(&mut cluster);
     perform(&mut cluster, "put x 1\nsettle\nload 50/s\nwipe R2");
     refused(&mut cluster, "get x @R2", "waits to become a member");
@@ -51,7 +51,7 @@ fn long_a_cluster_starts_again_with_its_stored_members() {
     let folder = TempDir::new().unwrap();
     let start = |replicas| {
         let data = Some(folder.path().to_owned());
-        start_live(&ClusterOptions { data, ..ClusterOptions::new(replicas) }, false)
+        start_live(&ClusterOptions { data, ..ClusterOptions::embedded(replicas) }, false)
     };
     let lose = |id| std::fs::remove_dir_all(replica_folder(folder.path(), ReplicaId(id))).unwrap();
     let mut before = (0, 3);
@@ -91,7 +91,7 @@ fn new_replicas_take_the_spare_ports_and_a_guest_follows_them() {
     let ports = Ports::reserve(4);
     let all = ports.endpoints();
     let (endpoints, spare_endpoints) = (Some(all[..3].to_vec()), all[3..].to_vec());
-    let options = ClusterOptions { endpoints, spare_endpoints, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { endpoints, spare_endpoints, ..ClusterOptions::embedded(3) };
     let mut owner = start_live(&options, false).unwrap();
     let mut guest = attach(&all[..3], "guest", false);
     refused(&mut guest, "replace R2", "runs in one process");
@@ -113,7 +113,7 @@ fn new_replicas_take_the_spare_ports_and_a_guest_follows_them() {
 
 #[test]
 fn a_monitor_that_misses_steps_still_changes_the_members() {
-    let mut cluster = start_live(&ClusterOptions::new(3), false).unwrap();
+    let mut cluster = start_live(&ClusterOptions::embedded(3), false).unwrap();
     let backlog = cluster.backlog();
     backlog.set_limit(10);
     perform(&mut cluster, "burst 30");

@@ -52,7 +52,7 @@ impl StateMachine for CountingStore {
 
 impl Trio {
     fn new() -> Self {
-        let replica = |id| Replica::new(Options::new(id, 3), CountingStore::default());
+        let replica = |id| Replica::new(Options::textbook(id, 3), CountingStore::default());
         Self {
             replicas: ReplicaId::all(3).map(replica).collect(),
             now: Time::default(),
@@ -240,7 +240,7 @@ fn a_write_repeated_at_an_uninformed_replica_takes_effect_once() {
     for reply_on in [ReplyOn::Execute, ReplyOn::Commit] {
         let mut trio = Trio::new();
         for id in ReplicaId::all(3) {
-            let options = Options { reply_on, ..Options::new(id, 3) };
+            let options = Options { reply_on, ..Options::textbook(id, 3) };
             trio.replicas[id.index()] = Replica::new(options, CountingStore::default());
         }
         trio.isolated = Some(ReplicaId(2));
@@ -302,9 +302,10 @@ fn a_write_repeated_after_a_crash_has_no_effect() {
         for number in 0..later as u64 {
             trio.propose(1, &RequestId::named("bob", number), Operation::put("x", "later"));
         }
-        let new_replica = Replica::new(Options::new(ReplicaId(0), 3), CountingStore::default());
+        let new_replica =
+            Replica::new(Options::textbook(ReplicaId(0), 3), CountingStore::default());
         let durable = std::mem::replace(&mut trio.replicas[0], new_replica).crash();
-        let (options, machine) = (Options::new(ReplicaId(0), 3), CountingStore::default());
+        let (options, machine) = (Options::textbook(ReplicaId(0), 3), CountingStore::default());
         let mut out = Vec::new();
         trio.replicas[0] = Replica::restart(options, durable, machine, trio.now, &mut out);
         trio.propose(0, &first, Operation::put("x", "first"));
@@ -356,7 +357,7 @@ fn latencies_start_at_the_proposal() {
 /// Over gRPC, a write that is repeated too late fails with a reason, for each way to send it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_repeated_too_late_fails_with_a_reason_over_grpc() {
-    let options = ClusterOptions::new(3);
+    let options = ClusterOptions::embedded(3);
     let cluster = start_embedded(&options, None).expect("free ports");
     let kv =
         |replica: u8| KvClient::connect(format!("http://{}", cluster.endpoint(ReplicaId(replica))));

@@ -54,7 +54,7 @@ fn write(storage: &mut ReplicaStorage, entry: &JournalEntry) -> Result<(), Stora
 
 #[test]
 fn the_files_follow_every_epoch_whatever_the_configured_size() {
-    let (options, mut most_epochs) = (Options::new(ID, 7), 0);
+    let (options, mut most_epochs) = (Options::textbook(ID, 7), 0);
     for (seed, rounds) in (0..).zip([1, 1, 3, 3, 10, 10, 200]) {
         let ((entries, history), mut rng) = (journal(seed, rounds), Rng::with_seed(seed));
         let disk = FaultyDisk::new(Image::default());

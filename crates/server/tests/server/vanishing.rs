@@ -22,7 +22,7 @@ const R0: ReplicaId = ReplicaId(0);
 
 fn start(paused: bool) -> EmbeddedCluster {
     let options =
-        ClusterOptions { paused, monitor_timeout: Duration::ZERO, ..ClusterOptions::new(3) };
+        ClusterOptions { paused, monitor_timeout: Duration::ZERO, ..ClusterOptions::embedded(3) };
     let (reports, mut received) = mpsc::unbounded_channel();
     // Replicas test breakpoints only while they have a subscriber.
     tokio::spawn(async move { while received.recv().await.is_some() {} });

@@ -83,7 +83,7 @@ impl Watcher {
 async fn a_watcher_gets_all_completed_writes_and_then_whole_transactions() {
     let folder = tempfile::tempdir().unwrap();
     let data = Some(folder.path().to_owned());
-    let cluster = start(&ClusterOptions { data, ..ClusterOptions::new(3) });
+    let cluster = start(&ClusterOptions { data, ..ClusterOptions::embedded(3) });
     for page in 0..3 {
         execute(&cluster, (0..900).map(|it| Operation::put(&format!("a/{page}/{it}"), ""))).await;
     }
@@ -106,7 +106,7 @@ async fn a_watcher_gets_all_completed_writes_and_then_whole_transactions() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_watcher_that_does_not_read_delays_no_put_and_gets_the_state_again() {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let mut watcher = Watcher::open(&connect(&cluster).await, "").await.unwrap();
     watcher.read_state().await;
     for _ in 0..40 {
@@ -122,7 +122,7 @@ async fn a_watcher_that_does_not_read_delays_no_put_and_gets_the_state_again() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_crash_and_a_shutdown_end_a_watch_as_unavailable() {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let client = connect(&cluster).await;
     let mut watcher = Watcher::open(&client, "").await.unwrap();
     watcher.read_state().await;
@@ -141,7 +141,7 @@ async fn a_crash_and_a_shutdown_end_a_watch_as_unavailable() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replica_refuses_a_long_prefix_and_too_many_watches() {
-    let cluster = start(&ClusterOptions::new(3));
+    let cluster = start(&ClusterOptions::embedded(3));
     let client = connect(&cluster).await;
     let refusal =
         async |prefix: &str| Watcher::open(&client, prefix).await.err().map(|it| it.code());

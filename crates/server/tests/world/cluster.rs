@@ -13,7 +13,6 @@ use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
-use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_protocol::step::{Effect, Step, StepInput};
 use epaxos_server::admission::MembershipStatus;
 use epaxos_server::replica::event_throttle::Subscriber;
@@ -34,9 +33,8 @@ use crate::process::Process;
 /// Returns the options of `epaxos-tui replica --data data --insecure`.
 pub fn default_options(replicas: usize) -> ClusterOptions {
     ClusterOptions {
-        batch: true,
-        hold_after: Some(HOLD_AFTER),
-        resumes_snapshots: true,
+        // The default depends on the machine.
+        max_store_bytes: None,
         data: Some("data".into()),
         access: AccessPolicy::Everyone,
         ..ClusterOptions::new(replicas)

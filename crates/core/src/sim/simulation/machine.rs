@@ -97,7 +97,6 @@ pub(super) struct Machine {
     pub answerable: Vec<Command>,
     /// The number of keys that the replica knew after its last step.
     pub known_keys: usize,
-    permits_sweeps: bool,
     /// Whether its process leaves the replica unattended.
     is_server: bool,
 }
@@ -110,41 +109,25 @@ impl Machine {
         let options =
             Options { journaled, is_unattended: false, ..plan.config.options.of_replica(id) };
         let host = Restartable::new(options);
-        let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
-        let mut machine = Self::new(host, options, plan.unwatched.contains(id), plan.sweeps);
+        let options = node_options(plan, habits);
+        let mut machine = Self::new(host, options, plan.unwatched.contains(id));
         if attendance.from_start.contains(id) {
             machine.leave_unattended();
         }
         machine
     }
 
-    fn new(
-        host: Restartable<Store>,
-        options: NodeOptions,
-        is_unwatched: bool,
-        permits_sweeps: bool,
-    ) -> Self {
+    fn new(host: Restartable<Store>, options: NodeOptions, is_unwatched: bool) -> Self {
         let disk = host.options().journaled.then(|| Disk::new(host.options().clone()));
         let gate = NodeGate::new(NetworkConditions::default(), host.options().rules);
-        let mut node = Node::new(host, gate, options);
-        node.permit_sweeps(permits_sweeps);
+        let node = Node::new(host, gate, options);
         let unwatched = is_unwatched.then(|| {
             let mut copy = node.clone();
             copy.observe(false);
             copy
         });
         let (at_gate, open, answerable) = Default::default();
-        Self {
-            node,
-            unwatched,
-            disk,
-            at_gate,
-            open,
-            answerable,
-            known_keys: 0,
-            permits_sweeps,
-            is_server: false,
-        }
+        Self { node, unwatched, disk, at_gate, open, answerable, known_keys: 0, is_server: false }
     }
 
     /// Leaves the replica unattended, also in its later processes.
@@ -158,7 +141,7 @@ impl Machine {
     pub fn kill(&mut self, options: NodeOptions) {
         let mut disk = self.disk.take().expect("the replica has a disk");
         let host = disk.crash();
-        let mut new = Self::new(host, options, self.unwatched.is_some(), self.permits_sweeps);
+        let mut new = Self::new(host, options, self.unwatched.is_some());
         if self.is_server {
             new.leave_unattended();
         }
@@ -227,6 +210,17 @@ impl Machine {
             host.observe(true);
             host == *self.host()
         })
+    }
+}
+
+/// Returns the options of a first process. The run decides when it is unattended, and when it continues a sweep.
+pub(super) fn node_options(plan: &Plan, habits: Habits) -> NodeOptions {
+    NodeOptions {
+        batch: habits.batch,
+        unattended: false,
+        proposes_sweeps: plan.sweeps,
+        paces_sweeps: true,
+        ..NodeOptions::default()
     }
 }
 

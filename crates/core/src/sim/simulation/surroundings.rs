@@ -7,6 +7,7 @@ use crate::observe::links::Delay;
 use crate::observe::network::NetworkConditions;
 use crate::sim::pairs::Forgetting;
 use crate::sim::simulation::disks::Disk;
+use crate::sim::simulation::machine::node_options;
 use crate::sim::simulation::{Checked, Simulation};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::host::Restartable;
@@ -110,10 +111,9 @@ impl Simulation<'_> {
     /// Returns the options for the next process of a replica. It uses no earlier number again.
     fn node_options(&self, id: ReplicaId) -> NodeOptions {
         NodeOptions {
-            batch: self.habits.batch,
             first_message: self.sent[id.index()],
             first_request: self.tickets,
-            ..NodeOptions::default()
+            ..node_options(&self.plan, self.habits)
         }
     }
 }

@@ -37,8 +37,8 @@ impl Cluster {
         let batch = BatchLimits { commands: 1000, bytes: 8 << 20 };
         let node = |id| {
             let options =
-                Options { retention, journaled: true, observed: false, ..Options::new(id, 3) };
-            let batching = NodeOptions { batch, ..NodeOptions::default() };
+                Options { retention, journaled: true, observed: false, ..Options::textbook(id, 3) };
+            let batching = NodeOptions { batch, unattended: false, ..NodeOptions::default() };
             Node::new(Restartable::new(options), OpenGate::default(), batching)
         };
         Self {

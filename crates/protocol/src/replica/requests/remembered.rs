@@ -145,11 +145,6 @@ impl RequestOutcomes {
     pub(in crate::replica) fn unmarked(&self) -> usize {
         self.writes.len() - self.totals.marked
     }
-
-    /// Returns whether a sweep has left a trace.
-    pub(in crate::replica) fn has_swept(&self) -> bool {
-        self.totals.marked > 0 || !self.swept.is_empty()
-    }
 }
 
 impl RequestOutcomes {

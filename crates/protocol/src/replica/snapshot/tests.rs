@@ -72,7 +72,7 @@ impl Network {
             retain_bytes: part_bytes,
             ..Retention::default()
         };
-        let options = Options { retention, journaled: true, ..Options::new(ReplicaId(0), 3) };
+        let options = Options { retention, journaled: true, ..Options::textbook(ReplicaId(0), 3) };
         let new = |id| Replica::new(Options { id, ..options.clone() }, Values::default());
         Self {
             replicas: ReplicaId::all(3).map(new).collect(),
@@ -280,7 +280,7 @@ fn the_sender_retains_what_the_receiver_needs_for_a_limited_time() {
 fn a_replica_with_a_snapshot_does_not_hide_a_conflict() {
     let ids = [0, 4].map(|replica| InstanceId::new(ReplicaId(replica), 0));
     let [truncated, proposed] = ids;
-    let mut replica = Replica::new(Options::new(ReplicaId(3), 5), Values::default());
+    let mut replica = Replica::new(Options::textbook(ReplicaId(3), 5), Values::default());
     let mut now = Time(1);
     let mut receive = |replica: &mut Replica<Values>, from, message| {
         let mut out = Vec::new();

@@ -218,7 +218,7 @@ mod tests {
         instance.pre_accept(proposal.clone(), Attributes::FIRST);
         instance.commit(Payload::Noop, Attributes::default(), Path::Recovery);
 
-        let mut conflicts = Conflicts::new(&Options::new(ReplicaId(2), 5));
+        let mut conflicts = Conflicts::new(&Options::textbook(ReplicaId(2), 5));
         conflicts.record(id, &instance, None);
         let violation = conflicts.check(id, &instance).unwrap_err();
         assert_eq!(violation.0, "R0.0 is missing from the conflict index");

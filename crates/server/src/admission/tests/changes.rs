@@ -4,22 +4,17 @@ use super::*;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::epoch::{Epoch, Member, Standing};
 
-fn follow(replica: &PeerAdmission, own: Membership) -> ReplicaSet {
-    replica.follow(Arc::new(own), &replica.identity().endpoints)
+fn follow(replica: &PeerAdmission, own: Membership) {
+    replica.follow(Arc::new(own), &replica.identity().endpoints);
 }
 
-pub(super) fn joining(replica: PeerAdmission, incarnation: u128) -> PeerAdmission {
+fn joining(replica: PeerAdmission, incarnation: u128) -> PeerAdmission {
     follow(&replica, Membership::joining(epoch::Incarnation(incarnation)));
     replica
 }
 
 /// Lets a replica be in an epoch with these incarnations, which the first members have `started`.
-pub(super) fn enter(
-    replica: &PeerAdmission,
-    number: u64,
-    members: [u128; 5],
-    started: usize,
-) -> ReplicaSet {
+fn enter(replica: &PeerAdmission, number: u64, members: [u128; 5], started: usize) {
     let member = |it| Member { endpoint: String::new(), incarnation: epoch::Incarnation(it) };
     let members = members.map(member).to_vec();
     let incarnation = members[replica.identity().replica.index()].incarnation;
@@ -28,7 +23,7 @@ pub(super) fn enter(
     follow(
         replica,
         Membership { incarnation, epoch, started: ReplicaSet::all(started), ..Membership::FOUNDER },
-    )
+    );
 }
 
 fn has_ended(stream: &mut Admitted) -> bool {
@@ -139,18 +134,6 @@ async fn starts_belong_to_an_incarnation() {
         let new = joining(stored(1, own, [0; 5]), 5);
         assert_eq!(call(&zero, &new).await.is_some(), is_latest);
     }
-}
-
-#[tokio::test]
-async fn a_change_closes_the_streams_of_an_earlier_release() {
-    let (zero, mut earlier) = (replica(0, 1).0, MetadataMap::new());
-    replica(1, 1).0.identity().write(&mut earlier);
-    let mut stream = zero.admit(&earlier).await.unwrap();
-    zero.check_answer(ReplicaId(1), &earlier).unwrap();
-    assert_eq!(zero.earlier_release(ReplicaSet::NONE), Some(ReplicaId(1)));
-    assert_eq!(enter(&zero, 1, [0; 5], 1), ReplicaId(1).into());
-    assert!(has_ended(&mut stream) && zero.admit(&earlier).await.is_err());
-    assert!(zero.check_answer(ReplicaId(1), &earlier).is_err());
 }
 
 #[tokio::test]

@@ -25,7 +25,7 @@ pub fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<String>) {
     let snapshot = it.snapshot.map(|(parts, all)| format!("{parts} of {all} parts of a snapshot"));
     let withholding =
         it.withholds.then(|| "it stays out of a recovery while another member lags".to_owned());
-    (word, it.trouble.clone().or(snapshot).or(waiting).or(withholding))
+    (word, it.trouble.as_ref().map(ToString::to_string).or(snapshot).or(waiting).or(withholding))
 }
 
 /// Says why an answer is not that of a member.
@@ -33,7 +33,10 @@ pub(super) fn absence(answer: &SurveyAnswer) -> String {
     match &answer.state {
         Err(error) => error.to_string(),
         Ok(it) if it.is_joining() => "it waits to join".to_owned(),
-        Ok(it) => it.trouble.clone().unwrap_or("the replica there has other data".to_owned()),
+        Ok(it) => it
+            .trouble
+            .as_ref()
+            .map_or("the replica there has other data".to_owned(), ToString::to_string),
     }
 }
 

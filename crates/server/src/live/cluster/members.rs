@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use crate::live::cluster::replicas::LiveReplicas;
 use crate::live::cluster::{LiveCluster, RESPONSE_TIMEOUT};
-use crate::net::members::MembersError;
 use crate::replica::driver::UserOperation;
 use crate::replica::launch::random_incarnation;
 use epaxos_core::control::error::ControlError;
@@ -95,14 +94,7 @@ impl LiveCluster {
         if self.lockstep.is_some() && !self.replicas.ids().contains(replica) {
             return None;
         }
-        match self.runtime.block_on(self.replicas.member_state(replica))? {
-            // The refusal of the change will name this reason.
-            Err(MembersError::Earlier) => {
-                let membership = self.view.replicas.get(replica.index())?.membership.clone();
-                Some(MemberReport { membership, is_lagging: false, withholds: false })
-            }
-            state => state.ok()?.report(),
-        }
+        self.runtime.block_on(self.replicas.member_state(replica))?.ok()?.report()
     }
 
     pub(super) fn begin_change(

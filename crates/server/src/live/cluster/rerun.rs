@@ -207,6 +207,6 @@ fn options(config: &ClusterConfig) -> ClusterOptions {
         thresholds: own.thresholds,
         rules: own.rules,
         paused: true,
-        ..ClusterOptions::new(config.replicas())
+        ..ClusterOptions::embedded(config.replicas())
     }
 }

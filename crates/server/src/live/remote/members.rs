@@ -2,7 +2,6 @@
 
 use crate::live::remote::RemoteCluster;
 use crate::live::remote::connection::SessionStart;
-use crate::net::handshake::Rejection;
 use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, describe};
 use epaxos_protocol::epoch::{ChangeRequest, Epoch};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -74,7 +73,6 @@ impl RemoteCluster {
             Ok(state) if state.is_joining() || self.ids().contains(id) => Ok(()),
             // It may belong to another cluster.
             Ok(_) => Err(format!("{id} at {address} is not empty; {start} and an empty folder")),
-            Err(MembersError::Earlier) => Err(Rejection::Earlier(id).to_string()),
             Err(why) => Err(format!(
                 "{id} does not answer at {address}: {why}; {start} and an empty folder"
             )),
@@ -89,7 +87,6 @@ impl RemoteCluster {
     ) -> Result<ReplicaSet, String> {
         let present = match self.member_state(at).await {
             Some(Ok(state)) => state.members(),
-            Some(Err(MembersError::Earlier)) => return Err(Rejection::Earlier(at).to_string()),
             Some(Err(why)) => return Err(format!("{at} is unreachable: {why}")),
             None => return Err(format!("the configuration has no address for {at}")),
         };

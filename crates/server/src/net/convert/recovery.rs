@@ -28,8 +28,8 @@ fn decisive(conflicts: &[Conflict], most: usize) -> &[Conflict] {
     }
 }
 
-/// The conflicts in a reply that the releases up to dc0d39c4 accept.
-const RELEASED_CONFLICTS_MAX: usize = 100_000;
+/// The most conflicts that a reply names if one of them decides. This keeps it below the size limit.
+const ALL_CONFLICTS_MAX: usize = 100_000;
 
 impl MessageCodec {
     pub(super) fn recover(self, message: wire::Recover) -> Result<Recover, InvalidMessage> {
@@ -142,7 +142,7 @@ impl MessageCodec {
             attributes: Some(self.write_attributes(&message.attributes)),
             initial: message.initial.as_ref().map(|initial| self.write_proposal(initial)),
         };
-        // An earlier release cannot read the reference, so it stands only where that one would reject the message.
+        // Other implementations need not know the reference, so it stands only in a reply that would be too large.
         let is_repeated =
             message.payload.as_ref() == message.initial.as_ref().map(|it| &it.payload);
         if is_repeated && reply.encoded_len() > MESSAGE_MAX - ENVELOPE_BYTES {
@@ -190,7 +190,7 @@ impl From<&ValidateReply> for wire::ValidateReply {
         Self {
             instance: Some(message.instance.into()),
             ballot: Some(message.ballot.into()),
-            conflicts: decisive(&message.conflicts, RELEASED_CONFLICTS_MAX)
+            conflicts: decisive(&message.conflicts, ALL_CONFLICTS_MAX)
                 .iter()
                 .map(conflict)
                 .collect(),

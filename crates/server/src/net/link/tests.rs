@@ -12,6 +12,7 @@ use crate::admission::{PeerAdmission, RejectionReporter};
 use crate::net::bounds::{Bounds, Limits};
 use crate::net::handshake::{Hello, LogIncarnation};
 use crate::net::health::Health;
+use crate::net::pulse::LastPulse;
 use crate::net::reserved_port::ReservedPort;
 use crate::net::server::{Incoming, Service, serve};
 use epaxos_protocol::attributes::Attributes;
@@ -33,7 +34,7 @@ fn envelope(number: u64) -> Envelope {
 fn handshake(me: MessageCodec) -> Arc<dyn Handshake> {
     let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).into();
     let me = Hello { replica: me.me, endpoints, incarnation: LogIncarnation(1) };
-    Arc::new(PeerAdmission::new(me, RejectionReporter::default()))
+    Arc::new(PeerAdmission::new(me, RejectionReporter::default(), None))
 }
 
 fn connect(address: &str, losses: LossReporter) -> (PeerLink, LinkWriter) {
@@ -52,9 +53,18 @@ async fn replica(
     let bounds = Bounds::new(Limits::default());
     let (_, health) = watch::channel(Health::Ready);
     let monitors = None;
-    let service =
-        Service { codec: TO, queue, handshake, rejected, bounds, monitors, health, cancel };
-    tokio::spawn(serve(listener, service.clone(), None));
+    let service = Service {
+        codec: TO,
+        queue,
+        handshake,
+        rejected,
+        bounds,
+        monitors,
+        health,
+        pulse: LastPulse::default(),
+        cancel,
+    };
+    tokio::spawn(serve(listener.into(), service.clone(), None));
     (address, incoming, service)
 }
 

@@ -18,7 +18,6 @@ impl Members for MonitorService {
     ) -> Result<Response<wire::DescribeResponse>, Status> {
         let state = self.host.describe_members().await.map_err(to_status)?;
         let (received_parts, parts) = state.snapshot.unwrap_or_default();
-        let kind = state.trouble.as_deref().and_then(|trouble| self.host.trouble_kind(trouble));
         let mut response = Response::new(wire::DescribeResponse {
             replica: state.replica.0.into(),
             membership: Some((&*state.membership).into()),
@@ -29,11 +28,11 @@ impl Members for MonitorService {
             withholds: state.withholds,
             received_parts,
             parts,
-            trouble: state.trouble,
+            trouble: state.trouble.as_ref().map(ToString::to_string),
             start: state.start,
         });
-        if let Some(kind) = kind {
-            kind.write(response.metadata_mut());
+        if let Some(trouble) = state.trouble {
+            trouble.kind.write(response.metadata_mut());
         }
         Ok(response)
     }
@@ -54,7 +53,6 @@ fn to_status(error: MembersError) -> Status {
     match error {
         MembersError::Refused(why) => Status::failed_precondition(why),
         MembersError::Overtaken(why) => Status::aborted(why),
-        MembersError::Earlier => Status::unimplemented("this server has no members"),
         MembersError::Call(why) => Status::unavailable(why.to_string()),
     }
 }

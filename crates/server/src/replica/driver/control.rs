@@ -1,9 +1,7 @@
 //! The control operations of users and scripts on one replica and its gate.
 
-use std::sync::Arc;
-
-use crate::net::handshake::Handshake;
 use crate::net::handshake::history::Footprint;
+use crate::net::trouble::Trouble;
 use crate::replica::driver::Driver;
 use crate::replica::driver::operation::{ControlOperation, UserOperation};
 use epaxos_core::control::error::ControlError;
@@ -22,24 +20,20 @@ impl Driver {
         match operation {
             ControlOperation::User(operation) => return self.execute(now, None, operation),
             ControlOperation::Monitor(name, action) => return self.on_monitor(now, &name, action),
-            ControlOperation::SetRejection(reason) => self.set_rejection(now, reason),
+            ControlOperation::SetRejection(trouble) => self.set_rejection(now, trouble),
             ControlOperation::SetUnreachable(peers) => {
                 (self.unreachable, self.is_overruled) = (peers, false);
                 self.judge_peers();
                 self.close_unneeded();
             }
-            ControlOperation::PermitSweeps(is_permitted) => self.node.permit_sweeps(is_permitted),
             ControlOperation::OrderCopy(order) => self.node.order_copy(order),
             ControlOperation::ReadCopy(sender) => drop(sender.send(self.node.read_copy())),
-            ControlOperation::Subscribe(subscriber, resumes) => {
+            ControlOperation::Subscribe(subscriber, resumes, causes) => {
+                causes.send(self.last_arrived.values().copied().collect()).ok();
                 if let Some(behind) = self.subscribers.add(subscriber, resumes) {
                     self.show(behind);
                 }
                 self.node.observe(self.subscribers.is_reporting());
-            }
-            ControlOperation::SubscribeWithCauses(subscriber, resumes, sender) => {
-                sender.send(self.last_arrived.values().copied().collect()).ok();
-                return self.control(now, ControlOperation::Subscribe(subscriber, resumes));
             }
             ControlOperation::ReportChange(by) => {
                 let conditions = conditions.clone();
@@ -130,15 +124,18 @@ impl Driver {
     /// behind messages.
     pub(super) fn follow_rejection(&mut self) {
         if self.node.exclusion().is_none()
-            && let Some(reason) = self.linker.as_ref().and_then(|it| it.admission.rejection())
+            && let Some(trouble) =
+                self.linker.as_ref().and_then(|linker| linker.admission.trouble())
         {
-            self.node.set_rejection(Some(reason));
+            self.node.set_rejection(Some(trouble.reason.clone()));
+            self.rejection = Some(trouble);
         }
     }
 
-    fn set_rejection(&mut self, now: Time, reason: Option<Arc<str>>) {
+    fn set_rejection(&mut self, now: Time, trouble: Option<Trouble>) {
         let was_excluded = self.node.exclusion().is_some();
-        self.node.set_rejection(reason);
+        self.node.set_rejection(trouble.as_ref().map(|trouble| trouble.reason.clone()));
+        self.rejection = trouble;
         // It has missed all messages, perhaps those of the change that has moved it.
         if was_excluded && self.node.exclusion().is_none() && self.node.host().is_up() {
             self.node.reconnect(now, self.peers());

@@ -151,8 +151,8 @@ impl Driver {
         // What a monitor drops or holds has arrived, for all that the links know.
         let is_undisturbed = self.is_undisturbed();
         for link in self.links.iter_mut().flatten() {
-            let flow = link.contact().and_then(|contact| contact.pulse().get()?.flow);
-            let received = flow.map(|flow| flow.received[me.index()]);
+            let pulse = link.contact().and_then(|contact| contact.pulse().get());
+            let received = pulse.map(|pulse| pulse.flow.received[me.index()]);
             link.acknowledge(if is_undisturbed && link.is_open() { received } else { None });
         }
         let congested =

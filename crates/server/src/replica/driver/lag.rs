@@ -57,7 +57,7 @@ impl Driver {
     pub(super) fn flows(&self) -> impl Iterator<Item = (ReplicaId, Role, Flow)> {
         (self.linked() & self.peers()).iter().filter_map(|peer| {
             let pulse = self.contact(peer)?.pulse().get()?;
-            Some((peer, pulse.role, pulse.flow?))
+            Some((peer, pulse.role, pulse.flow))
         })
     }
 

@@ -9,6 +9,7 @@ use crate::net::link::PeerLink;
 use crate::net::liveness::Distance;
 use crate::net::members::MemberState;
 use crate::net::reachability::Contact;
+use crate::net::trouble::Trouble;
 use crate::replica::driver::Driver;
 use crate::replica::links::{Linker, needed};
 use crate::replica::status::Vitals;
@@ -45,7 +46,6 @@ impl Driver {
     ) {
         if linker.distance == Distance::Network {
             self.rounds.due = Some(Instant::now());
-            self.node.leave_unattended();
         }
         self.rounds.vitals = vitals;
         self.linker = Some(linker);
@@ -80,9 +80,7 @@ impl Driver {
             linker.admission.announce(&sentence);
         }
         let needed = needed(host);
-        self.reopen(
-            linker.admission.follow(Arc::new(own.clone()), &linker.claimed_endpoints(host)),
-        );
+        linker.admission.follow(Arc::new(own.clone()), &linker.claimed_endpoints(host));
         for peer in needed.iter() {
             self.relink(peer);
             // A peer that has rejected this replica may accept it now.
@@ -177,20 +175,15 @@ impl Driver {
     /// Checks that a monitor in another process may discard the state of the replica.
     pub(super) fn check_wipe(&self, incarnation: Incarnation) -> Result<(), String> {
         let (id, host) = (self.id(), self.node.host());
-        let admission = self.linker.as_ref().map(|linker| &linker.admission);
-        let Some(admission) = admission.filter(|it| !it.is_embedded()) else {
+        if self.linker.as_ref().is_none_or(|linker| linker.admission.is_embedded()) {
             return Err("this cluster runs in one process; change its members in its own monitor"
                 .to_owned());
-        };
+        }
         if self.storage.is_some() {
             return Err(format!(
                 "{id} has a data folder, which no monitor erases; stop its process, start it with --join and \
                  an empty folder, and admit it with 'replace {id}' or 'resize'"
             ));
-        }
-        // No change could admit the replica again.
-        if let Some(peer) = admission.earlier_release(self.peers()) {
-            return Err(Rejection::Earlier(peer).to_string());
         }
         let is_named = host.latest_epoch().is_some_and(|epoch| epoch.names(id, incarnation));
         if is_named || [Incarnation::FOUNDER, host.membership().incarnation].contains(&incarnation)
@@ -253,6 +246,7 @@ impl Driver {
     pub(super) fn member_state(&self) -> Option<MemberState> {
         let (host, linker) = (self.node.host(), self.linker.as_ref()?);
         let down = host.check_up().err().map(|error| error.to_string());
+        let failure = self.node.exclusion().map(ToString::to_string).or(down);
         let progress = host.lagging().and_then(Replica::snapshot_progress);
         Some(MemberState {
             replica: self.id(),
@@ -264,7 +258,7 @@ impl Driver {
             is_lagging: host.lagging().is_some(),
             withholds: host.report().is_some_and(|it| it.withholds),
             snapshot: progress.map(|(_, received, parts)| (received, parts)),
-            trouble: self.node.exclusion().map(ToString::to_string).or(down),
+            trouble: self.rejection.clone().or(failure.map(Trouble::other)),
         })
     }
 }

@@ -7,6 +7,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::net::handshake::history::Footprint;
 use crate::net::members::MemberState;
+use crate::net::trouble::Trouble;
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::stats::ReplicaStats;
 use crate::replica::status::ReplicaStatus;
@@ -39,13 +40,11 @@ pub enum ControlOperation {
     Monitor(Arc<str>, MonitorAction),
     /// Stop taking part in the protocol, for this reason, because other replicas reject this one.
     /// `None` lets the replica take part again.
-    SetRejection(Option<Arc<str>>),
+    SetRejection(Option<Trouble>),
     /// The links cannot reach exactly these replicas.
     SetUnreachable(ReplicaSet),
     /// Propose no more requests, and then end the links. Send whether the process may end now.
     Leave(mpsc::UnboundedSender<bool>),
-    /// Set whether all replicas can execute sweeps.
-    PermitSweeps(bool),
     /// Copy the store during a later list.
     OrderCopy(CopyOrder),
     /// Send the next part of that copy, if there is one.
@@ -62,9 +61,8 @@ pub enum ControlOperation {
     Fingerprint(mpsc::UnboundedSender<u64>),
     /// Report all events from now on to this subscriber too, after a snapshot of the replica. A new
     /// replica sends a snapshot only if the flag is set.
-    Subscribe(Subscriber, bool),
-    /// Like `Subscribe`. Also send the last message from each replica that has arrived before the snapshot.
-    SubscribeWithCauses(Subscriber, bool, mpsc::UnboundedSender<Vec<MessageId>>),
+    /// Also send the last message from each replica that has arrived before the snapshot.
+    Subscribe(Subscriber, bool, mpsc::UnboundedSender<Vec<MessageId>>),
     /// Report to all subscribers that the monitor with this name has set the network conditions.
     ReportChange(Arc<str>),
     /// Remove all breakpoints. The replica continues if one has stopped it, unless a monitor has

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::net::handshake::Handshake;
 use crate::net::link::PeerLink;
 use crate::net::pulse::{Flow, Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
@@ -97,9 +96,7 @@ impl Driver {
         }
         if !self.node.gate().is_paused() {
             self.fetch_lost(now);
-            if self.linker.as_ref().is_some_and(|it| it.admission.check_transactions().is_ok()) {
-                self.node.point_out_withheld(now);
-            }
+            self.node.point_out_withheld(now);
             self.end_stale_watches();
             self.free_records(now);
         }
@@ -179,13 +176,13 @@ impl Driver {
             vouches: self.rounds.neighbours.serving(),
             awaits: self.peers().without(self.started_peers()),
             decided: host.replica().map_or(Dependencies::NONE, Replica::last_decided),
-            flow: Some(Flow {
+            flow: Flow {
                 sends_to: self.links_with(PeerLink::is_sending),
                 congested: self.links_with(PeerLink::is_congested),
                 is_behind: self.lag().is_some(),
                 settled: self.rounds.history.settled(),
                 received: self.flow.received,
-            }),
+            },
         }
     }
 }

@@ -3,23 +3,20 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
+use tracing::info;
 
-use crate::net::handshake::history::COMPACTION;
 use crate::replica::driver::Driver;
-use crate::replica::quota::log_compaction;
 use epaxos_protocol::time::Time;
 
 impl Driver {
-    /// Proposes a compaction if the records of named writes take room from the quota, and all peers can execute it.
+    /// Proposes a compaction if the records of named writes take room from the quota.
     pub(super) fn free_records(&mut self, now: Time) {
-        let (Some(replica), Some(linker)) = (self.node.host().replica(), &self.linker) else {
-            return;
-        };
-        self.quota.can_compact = linker.admission.all_support(self.peers().iter(), COMPACTION);
+        let Some(replica) = self.node.host().replica() else { return };
         if let Some(generation) = self.quota.due_compaction(replica)
             && self.node.can_sweep()
         {
-            log_compaction(replica);
+            let bytes = replica.long_record_bytes();
+            info!("{} proposes a compaction of {bytes} bytes of deduplication records", self.id());
             self.node.compact(now, generation);
         }
     }

@@ -75,7 +75,7 @@ impl PostcardCursor<'_> {
             },
             observed: self.plain()?,
             journaled: self.plain()?,
-            ..Options::new(id, quorums.replicas())
+            ..Options::textbook(id, quorums.replicas())
         })
     }
 

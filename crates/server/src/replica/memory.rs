@@ -6,12 +6,11 @@ use std::process::Command;
 
 use rustix::process::{Resource, getrlimit};
 
-use crate::cli::resources::processors;
-
 /// Returns the default of `--max-store-bytes`. `None` if the system names no limit.
 pub fn default_quota() -> Option<u64> {
     let limit = |resource| getrlimit(resource).current;
-    let addresses = limit(Resource::As).map(|limit| usable_addresses(limit, processors()));
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    let addresses = limit(Resource::As).map(|limit| usable_addresses(limit, processors));
     let system = system_limit(|path| fs::read_to_string(path).ok());
     let system =
         system.or_else(|| printed_size(Command::new("/usr/sbin/sysctl").args(MACOS_MEMORY)));
