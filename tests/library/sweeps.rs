@@ -2,8 +2,9 @@
 
 use std::collections::VecDeque;
 
+use epaxos_core::observe::encoding::{encode, try_decode};
 use epaxos_core::sim::plan::Plan;
-use epaxos_protocol::command::{Command, Payload, RequestId, Transaction};
+use epaxos_protocol::command::{Command, Payload, RequestId, Sweep, Transaction};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{DurableStore, StoredState};
 use epaxos_protocol::rules::Rules;
@@ -108,10 +109,41 @@ fn a_node_with_the_default_options_sweeps_again_and_again() {
 #[test]
 fn a_write_depends_on_a_sweep_but_keeps_its_seq() {
     let mut trio = Trio::new();
-    trio.send(None, Operation::delete(""));
+    trio.send(None, Operation::Sweep(Sweep::Ordinary));
     trio.put(0);
     let (_, put) = trio.0[0].host().durable().instances.iter().last().unwrap();
     assert_eq!(put.attributes.to_string(), "seq=1 deps={R0.0}");
+}
+
+#[test]
+fn a_node_refuses_a_write_that_its_peers_would_read_as_a_sweep() {
+    let node = &mut Trio::new().0[0];
+    for sweep in [Sweep::Ordinary, Sweep::Forced, Sweep::Compaction(3)] {
+        node.request(
+            [Request { id: None, operation: sweep.to_stored(), client: Caller }],
+            Grouping::Independent,
+        );
+        assert!(!node.advance(Time(0)));
+        assert!(
+            matches!(node.next_action(), Some(Action::Refuse(_, why)) if &*why == "the key is empty")
+        );
+    }
+}
+
+#[test]
+fn a_sweep_is_encoded_as_an_anonymous_write_of_the_empty_key() {
+    for (sweep, stored) in [
+        (Sweep::Ordinary, Operation::delete("")),
+        (Sweep::Forced, Operation::put("", "")),
+        (Sweep::Compaction(0x41), Operation::put("", "A\0\0\0\0\0\0\0")),
+    ] {
+        let command = Command::sweep(ReplicaId(1), 7, sweep);
+        let bytes = encode(&Command { operation: stored.clone(), ..command.clone() });
+        assert_eq!(encode(&command), bytes);
+        assert_eq!(command.operation.size(), stored.size());
+        assert_eq!(command.operation.accesses().count(), 0);
+        assert_eq!(try_decode(&bytes), Ok(command));
+    }
 }
 
 /// A store that executes commands directly.
@@ -133,13 +165,13 @@ impl Direct {
 
     /// Executes a sweep, and checks that the stored form has the whole state.
     fn sweep(&mut self) {
-        self.execute(Command::sweep(ReplicaId(0), 0));
+        self.execute(Command::sweep(ReplicaId(0), 0, Sweep::Ordinary));
         assert_eq!(DurableStore::from_image(self.0.image()).as_ref(), Ok(&self.0));
     }
 
     /// The same for a compaction.
     fn compact(&mut self, generation: u64) {
-        self.execute(Command::compaction(ReplicaId(0), 0, generation));
+        self.execute(Command::sweep(ReplicaId(0), 0, Sweep::Compaction(generation)));
         assert_eq!(DurableStore::from_image(self.0.image()).as_ref(), Ok(&self.0));
     }
 
@@ -228,7 +260,7 @@ fn a_record_with_a_floor_stays() {
 fn a_sweep_has_a_name_and_interferes_with_writes() {
     let named =
         |operation| Payload::one(Command { request: RequestId::named("ann", 1), operation });
-    let sweep = Payload::one(Command::sweep(ReplicaId(0), 0));
+    let sweep = Payload::one(Command::sweep(ReplicaId(0), 0, Sweep::Ordinary));
     assert_eq!(sweep.to_string(), "sweep");
     assert!(sweep.interferes_with(&named(Operation::put("x", "1"))));
     assert!(!sweep.interferes_with(&named(Operation::get("x"))));
@@ -247,7 +279,7 @@ fn two_forced_sweeps_drop_a_single_record_and_keep_its_numbers() {
     store.write("ann", 2, Operation::put("x", "1"));
     store.write("ann", 3, Operation::delete("x"));
     for keys in [&["kept", "x"][..], &["kept"]] {
-        store.execute(Command::forced_sweep(ReplicaId(0), 0));
+        store.execute(Command::sweep(ReplicaId(0), 0, Sweep::Forced));
         assert_eq!(store.keys(), keys);
     }
     store.write("ann", 2, Operation::put("x", "1"));
@@ -291,7 +323,7 @@ fn each_write_takes_effect_once_among_random_sweeps_and_compactions() {
             assert!(has_effect(&mut store, number), "seed {seed}: {number}");
             for _ in 0..rng.u8(..40).saturating_sub(36) {
                 match rng.u8(..3) {
-                    0 => store.execute(Command::forced_sweep(ReplicaId(0), 0)),
+                    0 => store.execute(Command::sweep(ReplicaId(0), 0, Sweep::Forced)),
                     _ => store.compact(store.generation()),
                 }
             }

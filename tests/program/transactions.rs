@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use futures::StreamExt;
 use tokio::runtime::Runtime;
 use tokio::time::{sleep, timeout};
 use tonic::transport::{Channel, Endpoint};

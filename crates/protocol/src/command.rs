@@ -6,12 +6,13 @@ mod notation;
 mod operation;
 #[doc(hidden)]
 pub mod shown;
+mod sweep;
 
 use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::id::ReplicaId;
 
@@ -22,6 +23,7 @@ pub use self::operation::{
     Condition, InvalidTransaction, Operation, Outcome, StateMachine, TRANSACTION_PARTS_MAX,
     Transaction, TransactionResult,
 };
+pub use self::sweep::Sweep;
 
 /// The client that sent a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -101,64 +103,71 @@ impl fmt::Display for RequestId {
 /// An operation and the request that it belongs to. Replicas agree on both, so that each of them
 /// recognizes a repeated request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(from = "StoredCommand")]
 pub struct Command {
     /// The client and its number for the request.
     pub request: RequestId,
     /// The operation.
+    #[serde(serialize_with = "serialize_stored")]
     pub operation: Operation,
+}
+
+/// A command in which a sweep has its stored form.
+#[derive(Deserialize)]
+struct StoredCommand {
+    request: RequestId,
+    operation: Operation,
+}
+
+impl From<StoredCommand> for Command {
+    fn from(stored: StoredCommand) -> Self {
+        Self::from_stored(stored.request, stored.operation)
+    }
+}
+
+fn serialize_stored<S: Serializer>(
+    operation: &Operation,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    match operation {
+        Operation::Sweep(sweep) => sweep.to_stored().serialize(serializer),
+        operation => operation.serialize(serializer),
+    }
 }
 
 impl Command {
     /// Creates a sweep as the anonymous request `number` of `replica`.
-    pub fn sweep(replica: ReplicaId, number: u64) -> Self {
-        Self { request: RequestId::anonymous(replica, number), operation: Operation::delete("") }
+    pub fn sweep(replica: ReplicaId, number: u64, sweep: Sweep) -> Self {
+        Self { request: RequestId::anonymous(replica, number), operation: Operation::Sweep(sweep) }
     }
 
-    /// Creates a *forced* sweep, which has an effect however few records it finds.
-    #[doc(hidden)]
-    pub fn forced_sweep(replica: ReplicaId, number: u64) -> Self {
-        Self { operation: Operation::put("", ""), ..Self::sweep(replica, number) }
+    /// Creates a command from the parts in a message or a file, where a sweep has its
+    /// [stored form](Sweep::to_stored).
+    #[inline]
+    pub fn from_stored(request: RequestId, operation: Operation) -> Self {
+        match (&request.client, Sweep::of_stored(&operation)) {
+            (Client::Anonymous(_), Some(sweep)) => {
+                Self { request, operation: Operation::Sweep(sweep) }
+            }
+            _ => Self { request, operation },
+        }
     }
 
-    /// Creates a *compaction*, a sweep that shrinks the long records of all keys. It has an effect only while the
-    /// records are in this [generation](crate::replica::Replica::record_generation).
-    #[doc(hidden)]
-    pub fn compaction(replica: ReplicaId, number: u64, generation: u64) -> Self {
-        let operation = Operation::Put(Key::default(), generation.to_le_bytes()[..].into());
-        Self { operation, ..Self::sweep(replica, number) }
-    }
-
-    /// Returns the generation of a sweep that is a compaction.
-    pub(crate) fn generation(&self) -> Option<u64> {
-        let Operation::Put(_, value) = &self.operation else { return None };
-        value[..].try_into().ok().map(u64::from_le_bytes)
-    }
-
-    /// Returns whether the command is a *sweep*, with which replicas forget the writes of deleted keys.
-    /// Its form is an anonymous delete of the empty key. A forced one is a put of the empty value instead,
-    /// and a compaction a put of eight bytes. Neither writes a value.
+    /// Returns whether the command is a [`Sweep`].
     #[inline]
     pub fn is_sweep(&self) -> bool {
-        let has_form = match &self.operation {
-            Operation::Delete(key) => key.is_empty(),
-            Operation::Put(key, value) => {
-                key.is_empty() && (value.is_empty() || self.generation().is_some())
-            }
-            _ => false,
-        };
-        has_form && matches!(self.request.client, Client::Anonymous(_))
+        matches!(self.operation, Operation::Sweep(_))
     }
 
-    /// Returns whether the command is a *scan*: a list or a sweep. A scan cannot name its keys, so it interferes
-    /// with every write, and with every other scan.
+    /// Returns whether the command is a [scan](Operation::is_scan).
     pub fn is_scan(&self) -> bool {
-        self.operation.is_list() || self.is_sweep()
+        self.operation.is_scan()
     }
 }
 
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.is_sweep() { f.write_str("sweep") } else { self.operation.fmt(f) }
+        self.operation.fmt(f)
     }
 }
 
@@ -260,7 +269,6 @@ impl Payload {
     /// Returns whether any two commands of the two payloads interfere.
     pub fn interferes_with(&self, other: &Payload) -> bool {
         self.operations().any(|mine| other.operations().any(|theirs| mine.interferes_with(theirs)))
-            || self.interferes_by_scan(other)
     }
 }
 

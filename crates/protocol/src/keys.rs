@@ -141,7 +141,7 @@ impl Keys {
     ) -> KeyAccesses {
         self.prefetch_ids(&payload.batch_keys(), |_| {});
         let mut access = |key: &Key, write| KeyAccess { key: self.id(key), write };
-        let has_one_key = |it: &Command| !it.operation.ties_keys() && !it.is_sweep();
+        let has_one_key = |it: &Command| !it.operation.ties_keys();
         if payload.commands().iter().all(has_one_key) {
             let mut access = |operation: &Operation| access(operation.key(), operation.is_write());
             return match payload.commands() {
@@ -157,7 +157,8 @@ impl Keys {
                 let operations = branches.flat_map(|it| transaction.branch(it));
                 accesses.extend(operations.map(|it| access(it.key(), it.is_write())));
             } else {
-                accesses.extend(operation.accesses().map(|(key, write)| access(key, write)));
+                accesses
+                    .extend(operation.tracked_accesses().map(|(key, write)| access(key, write)));
             }
         }
         if payload.has_scan() {
@@ -226,7 +227,8 @@ impl Keys {
     /// Returns the keys that a payload names, without those that have no id.
     pub fn known_accesses(&self, payload: &Payload) -> KeyAccesses {
         let access = |(key, write)| Some(KeyAccess { key: self.get(key)?, write });
-        let accesses: Vec<_> = payload.accesses().filter_map(access).collect();
+        let accesses: Vec<_> =
+            payload.operations().flat_map(Operation::tracked_accesses).filter_map(access).collect();
         match accesses[..] {
             [access] => KeyAccesses::One(access),
             _ => KeyAccesses::of(accesses),

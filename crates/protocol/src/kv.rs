@@ -156,6 +156,7 @@ impl StateMachine for Store {
                 Outcome::Transacted(Arc::new(result))
             }
             Operation::List(listing) => Outcome::Listed(Arc::new(self.page(listing))),
+            Operation::Sweep(_) => Outcome::Written,
         }
     }
 

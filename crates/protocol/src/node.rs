@@ -35,7 +35,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::attributes::Dependencies;
-use crate::command::{Command, Key, Payload};
+use crate::command::{Command, Key, Payload, Sweep};
 use crate::epoch::{ChangeRequest, Incarnation};
 use crate::host::{HostError, Restartable};
 use crate::id::ReplicaId;
@@ -182,6 +182,15 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Accepts requests of clients.
     pub fn request(&mut self, requests: impl IntoIterator<Item = Request<C>>, grouping: Grouping) {
+        let actions = &mut self.actions;
+        let requests = requests.into_iter().filter_map(|request| {
+            // The peers would read it as a sweep, so only this replica would execute a write.
+            if Sweep::of_stored(&request.operation).is_some() {
+                actions.push_back(Action::Refuse(request.client, "the key is empty".into()));
+                return None;
+            }
+            Some(request)
+        });
         self.batcher.add(requests, grouping, &self.stepper.host.options().rules.node);
     }
 
@@ -218,7 +227,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
                 self.propose(now, count);
             }
         } else if self.needs_sweep() {
-            self.sweep(now, Command::sweep);
+            self.sweep(now, Sweep::Ordinary);
         } else if self.store_due().is_some_and(|due| due <= now || self.gate.is_paused()) {
             self.store();
         } else if !self.paces_sweeps && self.is_sweeping() {

@@ -23,7 +23,7 @@ pub struct StoredWrites {
     /// The key.
     pub key: Key,
     /// The latest writes, in order of execution. The last one appears twice if a
-    /// [sweep](crate::command::Command::is_sweep) has marked the record. One entry may be a
+    /// [sweep](crate::command::Sweep) has marked the record. One entry may be a
     /// [watermark](RecentWrite::is_watermark).
     pub recent: Vec<RecentWrite>,
     /// The request numbers of older writes, by client, in client order.

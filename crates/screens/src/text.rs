@@ -23,6 +23,7 @@ pub(crate) fn verb(operation: &Operation) -> &'static str {
         Operation::Transaction(it) if it.as_swap().is_some() => "cas",
         Operation::Transaction(_) => "txn",
         Operation::List(_) => "list",
+        Operation::Sweep(_) => "sweep",
     }
 }
 

@@ -335,7 +335,6 @@ impl Executions {
             {
                 Outcome::Transacted(transaction.apply_branch(it.succeeded, store).into())
             }
-            _ if command.is_sweep() => Outcome::Written,
             _ => store.apply(operation),
         };
         if expected != result.outcome {

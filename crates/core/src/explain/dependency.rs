@@ -115,10 +115,8 @@ fn explain_other_branch(builder: &mut AnswerBuilder<'_>, id: InstanceId, other: 
     let theirs = evidence.decision(other).map(|(_, known)| known);
     let theirs = theirs.or_else(|| evidence.replicas().find_map(|at| evidence.instance(at, other)));
     let Some(((entry, payload, results), theirs)) = execution.zip(theirs) else { return };
-    let interferes = |mine: &Operation| {
-        let mut commands = theirs.payload.commands().iter();
-        commands.any(|it| mine.interferes_with(&it.operation) || it.is_sweep() && mine.is_write())
-    };
+    let interferes =
+        |mine: &Operation| theirs.payload.operations().any(|their| mine.interferes_with(their));
     let mut succeeded = None;
     for (operation, result) in payload.operations().zip(results.iter()) {
         match (operation, &result.outcome) {

@@ -39,11 +39,10 @@ pub struct AccessedKeys<'a> {
 }
 
 impl<'a> AccessedKeys<'a> {
-    /// Collects the keys of a payload. The empty key of a sweep is only its form, and does not count.
+    /// Collects the keys of a payload.
     pub fn of(payload: &'a Payload) -> Self {
         let mut writes = BTreeMap::new();
-        let commands = payload.commands().iter().filter(|command| !command.is_sweep());
-        for (key, is_write) in commands.flat_map(|command| command.operation.accesses()) {
+        for (key, is_write) in payload.accesses() {
             *writes.entry(key).or_insert(false) |= is_write;
         }
         Self { payload, writes }
@@ -52,8 +51,7 @@ impl<'a> AccessedKeys<'a> {
     /// Returns why the payload interferes with another one, or `None` if it does not.
     pub fn interference(&self, other: &Payload) -> Option<Interference<'a>> {
         let mut keys = Vec::new();
-        let commands = other.commands().iter().filter(|command| !command.is_sweep());
-        for (key, is_write) in commands.flat_map(|command| command.operation.accesses()) {
+        for (key, is_write) in other.accesses() {
             if let Some((key, may_write)) = self.writes.get_key_value(key)
                 && (is_write || *may_write)
                 && !keys.contains(key)
@@ -97,12 +95,13 @@ pub const KEYS_NAMED: usize = 2;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use epaxos_protocol::command::Sweep;
     use epaxos_protocol::command::{Command, RequestId};
     use epaxos_protocol::id::ReplicaId;
 
     fn payload(line: &str) -> Payload {
         if line == "sweep" {
-            return Payload::one(Command::sweep(ReplicaId(0), 0));
+            return Payload::one(Command::sweep(ReplicaId(0), 0, Sweep::Ordinary));
         }
         let operation = Operation::from_words(&line.split(' ').collect::<Vec<_>>()).expect(line);
         Payload::one(Command { request: RequestId::named("alice", 0), operation })

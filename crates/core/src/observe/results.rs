@@ -12,7 +12,7 @@ pub fn writes<'a>(
     result: &CommandResult,
 ) -> impl Iterator<Item = &'a Operation> + use<'a> {
     let executed = match (&command.operation, &result.outcome) {
-        _ if result.repeated || command.is_sweep() => &[],
+        _ if result.repeated => &[],
         (Operation::Transaction(it), Outcome::Transacted(done)) => it.branch(done.succeeded),
         (operation, _) => std::slice::from_ref(operation),
     };

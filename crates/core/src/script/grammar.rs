@@ -489,7 +489,7 @@ impl ScriptCommand {
             }
             Operation::Get(_) => Self::Get { key, to },
             Operation::Delete(_) => Self::Del { key, to },
-            Operation::Transaction(_) | Operation::List(_) => {
+            Operation::Transaction(_) | Operation::List(_) | Operation::Sweep(_) => {
                 let words = operation.words();
                 let rest = words[1..].iter().map(|word| String::from_utf8_lossy(word).into_owned());
                 let words_after = rest.chain(to.iter().map(ToString::to_string)).collect();

@@ -45,6 +45,7 @@ use crate::sim::simulation::lists::Changes;
 use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Key;
+use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::host::{Restartable, panic_text};
 use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
@@ -433,7 +434,7 @@ impl<'a> Simulation<'a> {
         if let Some(script) = &mut self.script {
             script.propose(at, &proposals);
         }
-        for (key, _) in proposals.iter().flat_map(|it| it.operation.accesses()) {
+        for (key, _) in proposals.iter().flat_map(|it| it.operation.tracked_accesses()) {
             if !self.keys.contains(key) {
                 self.keys.push(key.clone());
             }
@@ -443,8 +444,7 @@ impl<'a> Simulation<'a> {
         let is_independent = self.habits.busy > 0 && !self.after_faults && self.happens(50);
         let mut requests = Vec::with_capacity(proposals.len());
         for ProposedOperation { operation, request } in proposals {
-            let is_anonymous =
-                self.plan.anonymous || self.plan.sweeps && operation.key().is_empty();
+            let is_anonymous = self.plan.anonymous || matches!(operation, Operation::Sweep(_));
             let id = request.or_else(|| (!is_anonymous).then(|| self.proposer.next_request()));
             let has_left = !self.after_faults && self.attendance.departs();
             let ticket = Ticket { number: self.tickets, has_left };

@@ -322,6 +322,12 @@ impl CommandRecord {
             Operation::Delete(_) => (Verb::Del, None),
             Operation::Transaction(_) => (Verb::Txn, None),
             Operation::List(_) => (Verb::List, None),
+            Operation::Sweep(sweep) => {
+                return Self::of(&Command {
+                    request: command.request.clone(),
+                    operation: sweep.to_stored(),
+                });
+            }
         };
         let words = matches!(op, Verb::Txn | Verb::List).then(|| command.operation.words());
         let text = value.map(|value| std::str::from_utf8(value));
@@ -362,7 +368,7 @@ impl CommandRecord {
             (Verb::Del, None, None) => Operation::Delete(key),
             _ => return Err("a put needs one value, and any other command none".to_owned()),
         };
-        Ok(Command { request: RequestId { client, number: self.number }, operation })
+        Ok(Command::from_stored(RequestId { client, number: self.number }, operation))
     }
 }
 

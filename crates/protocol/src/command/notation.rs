@@ -79,6 +79,7 @@ impl Operation {
                 None => return transaction_words(transaction),
             },
             Self::List(listing) => return listing_words(listing),
+            Self::Sweep(_) => vec![b"sweep"],
         };
         borrowed.into_iter().map(Cow::Borrowed).collect()
     }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Page, Value};
+use crate::command::sweep::SWEEPS;
+use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Page, Sweep, Value};
 
 /// An operation on the key-value store.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -20,6 +21,9 @@ pub enum Operation {
     Transaction(Arc<Transaction>),
     /// Reads a page of the keys with a prefix.
     List(Arc<Listing>),
+    /// Frees deduplication records, and changes no value. A node proposes it by itself.
+    #[serde(skip)]
+    Sweep(Sweep),
 }
 
 impl From<Transaction> for Operation {
@@ -46,6 +50,8 @@ impl Operation {
             Self::List(listing) => {
                 listing.prefix.len() + listing.after.as_deref().map_or(0, str::len)
             }
+            Self::Sweep(Sweep::Compaction(generation)) => size_of_val(generation),
+            Self::Sweep(Sweep::Ordinary | Sweep::Forced) => 0,
         }
     }
 
@@ -65,32 +71,41 @@ impl Operation {
     }
 
     /// Returns the main key; see [`Operation::accesses`] for all. For a transaction, it is the smallest key that
-    /// a branch writes, whose record of named writes has the request. For a list, it is the prefix.
+    /// a branch writes, whose record of named writes has the request. For a list, it is the prefix, and
+    /// for a sweep it is empty.
     #[inline]
     pub fn key(&self) -> &Key {
         match self {
             Self::Put(key, _) | Self::Get(key) | Self::Delete(key) => key,
             Self::Transaction(transaction) => transaction.key(),
             Self::List(listing) => &listing.prefix,
+            Self::Sweep(_) => &SWEEPS,
         }
     }
 
     /// Returns the keys that the operation names, each with whether it may be written there. A transaction may
-    /// name a key several times. A list names none.
+    /// name a key several times. A scan names none.
     pub fn accesses(&self) -> impl Iterator<Item = (&Key, bool)> + Clone {
         (0..).map_while(move |index| match self {
             Self::Put(key, _) | Self::Delete(key) => (index == 0).then_some((key, true)),
             Self::Get(key) => (index == 0).then_some((key, false)),
             Self::Transaction(transaction) => transaction.access(index),
-            Self::List(_) => None,
+            Self::List(_) | Self::Sweep(_) => None,
         })
     }
 
-    /// Returns whether the operation is a write: a put, a delete, or a transaction with one in any branch.
+    /// Returns the [accesses](Self::accesses) that a replica tracks: those of a sweep have a hidden key. The steps
+    /// of stored recordings depend on that key.
+    pub fn tracked_accesses(&self) -> impl Iterator<Item = (&Key, bool)> + Clone {
+        let hidden = matches!(self, Self::Sweep(_)).then_some((&SWEEPS, true));
+        self.accesses().chain(hidden)
+    }
+
+    /// Returns whether the operation is a write: a put, a delete, a transaction with one in any branch, or a sweep.
     #[inline]
     pub fn is_write(&self) -> bool {
         match self {
-            Self::Put(..) | Self::Delete(_) => true,
+            Self::Put(..) | Self::Delete(_) | Self::Sweep(_) => true,
             Self::Get(_) | Self::List(_) => false,
             Self::Transaction(transaction) => transaction.has_write(),
         }
@@ -101,10 +116,17 @@ impl Operation {
         matches!(self, Self::List(_))
     }
 
-    /// Returns whether the operation may concern several keys at once: it is a transaction or a list.
+    /// Returns whether the operation is a *scan*: a list or a sweep. A scan cannot name its keys, so it interferes
+    /// with every write, and with every other scan.
+    #[inline]
+    pub fn is_scan(&self) -> bool {
+        matches!(self, Self::List(_) | Self::Sweep(_))
+    }
+
+    /// Returns whether the operation may concern several keys at once: it is a transaction or a scan.
     #[inline]
     pub fn ties_keys(&self) -> bool {
-        matches!(self, Self::Transaction(_) | Self::List(_))
+        matches!(self, Self::Transaction(_) | Self::List(_) | Self::Sweep(_))
     }
 
     /// For a put or a delete, returns the key and its new content.
@@ -112,7 +134,7 @@ impl Operation {
         match self {
             Self::Put(key, value) => Some((key, Some(value))),
             Self::Delete(key) => Some((key, None)),
-            Self::Get(_) | Self::Transaction(_) | Self::List(_) => None,
+            Self::Get(_) | Self::Transaction(_) | Self::List(_) | Self::Sweep(_) => None,
         }
     }
 
@@ -125,10 +147,12 @@ impl Operation {
     }
 
     /// Returns whether replicas must agree on the order of the two operations: they have a
-    /// [contested key](Operation::contested_key), or one is a list and the other a write or a list.
+    /// [contested key](Operation::contested_key), or one is a scan and the other a write or a scan.
     pub fn interferes_with(&self, other: &Operation) -> bool {
         match (self, other) {
-            (Self::List(_), rest) | (rest, Self::List(_)) => rest.is_write() || rest.is_list(),
+            (Self::List(_) | Self::Sweep(_), rest) | (rest, Self::List(_) | Self::Sweep(_)) => {
+                rest.is_write() || rest.is_scan()
+            }
             _ => self.contested_key(other).is_some(),
         }
     }
@@ -188,7 +212,7 @@ pub enum InvalidTransaction {
         "the transaction has {0} conditions and operations; the limit is {TRANSACTION_PARTS_MAX}"
     )]
     TooLong(usize),
-    /// A branch contains a transaction or a list.
+    /// A branch contains a transaction or a scan.
     #[error("a transaction can contain only put, get and del")]
     Nested,
 }
@@ -379,7 +403,7 @@ impl Outcome {
 /// and accesses it only through this trait.
 pub trait StateMachine {
     /// Applies one operation and returns its outcome. The result must depend only on the operations
-    /// applied so far, since every replica applies the same ones. A put or a delete returns
+    /// applied so far, since every replica applies the same ones. A put, a delete or a sweep returns
     /// [`Outcome::Written`]. [`Transaction::apply_to`] and [`Listing::page`] help with the other operations.
     fn apply(&mut self, operation: &Operation) -> Outcome;
 

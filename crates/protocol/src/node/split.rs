@@ -130,7 +130,8 @@ fn parts<'a>(
 ) -> impl Iterator<Item = usize> + 'a {
     let (mut last_part_of, mut count) = (KeyMap::<usize>::default(), 0);
     members.chunk_by(|_, (next, _)| next.is_bound).flat_map(move |bound| {
-        let keys = bound.iter().flat_map(|(it, _)| it.operation.accesses()).map(|(key, _)| key);
+        let keys =
+            bound.iter().flat_map(|(it, _)| it.operation.tracked_accesses()).map(|(key, _)| key);
         let is_clean = bound.iter().all(|(_, contention)| *contention < least);
         // No request may pass an earlier one with which it shares a key.
         let earlier = keys.clone().filter_map(|key| last_part_of.get(key).copied()).max();

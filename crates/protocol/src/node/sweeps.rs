@@ -1,7 +1,6 @@
-//! Proposes a [sweep](Command::is_sweep) when most records of named writes belong to deleted keys.
+//! Proposes a [`Sweep`] when most records of named writes belong to deleted keys.
 
-use crate::command::Command;
-use crate::id::ReplicaId;
+use crate::command::{Command, Sweep};
 use crate::node::{MessageGate, Node, Requester};
 use crate::replica::Replica;
 use crate::step::StepInput;
@@ -44,16 +43,16 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         }
     }
 
-    /// Proposes a [compaction](Command::compaction), unless one of its sweeps is open.
+    /// Proposes a [compaction](Sweep::Compaction), unless one of its sweeps is open.
     #[doc(hidden)]
     pub fn compact(&mut self, now: Time, generation: u64) {
         if self.can_sweep() {
-            self.sweep(now, |replica, number| Command::compaction(replica, number, generation));
+            self.sweep(now, Sweep::Compaction(generation));
         }
     }
 
-    pub(super) fn sweep(&mut self, now: Time, new: impl FnOnce(ReplicaId, u64) -> Command) {
-        let sweep = new(self.id(), self.clients.take_number());
+    pub(super) fn sweep(&mut self, now: Time, sweep: Sweep) {
+        let sweep = Command::sweep(self.id(), self.clients.take_number(), sweep);
         self.last_sweep = Some(sweep.clone());
         self.step(now, StepInput::Propose(vec![sweep]));
     }

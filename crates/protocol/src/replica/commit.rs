@@ -95,7 +95,8 @@ impl<M: StateMachine> Replica<M> {
         for command in payload.commands() {
             self.store.requests.committed(command, path, now);
             // The outcome of any other operation depends on the store.
-            if self.options.reply_on == ReplyOn::Commit && command.operation.change().is_some() {
+            let has_fixed_outcome = command.operation.change().is_some() || command.is_sweep();
+            if self.options.reply_on == ReplyOn::Commit && has_fixed_outcome {
                 // The replica may learn at execution that the outcome is unknown.
                 self.store.prepare(command);
                 let outcome = self.store.requests.outcome(command).unwrap_or(Outcome::Written);

@@ -37,7 +37,7 @@ impl<M: StateMachine> Replica<M> {
                 Contention::Clean
             }
         };
-        let highest = |it: &Operation| it.accesses().map(of_access).max();
+        let highest = |it: &Operation| it.tracked_accesses().map(of_access).max();
         operations.map(|it| highest(it).unwrap_or(Contention::Clean)).collect()
     }
 

@@ -141,6 +141,7 @@ mod tests {
 
     use super::*;
     use crate::command::RequestId;
+    use crate::command::Sweep;
     use crate::id::ReplicaId;
     use crate::kv::Store;
     use crate::rules::Rules;
@@ -152,7 +153,7 @@ mod tests {
             let anonymous = RequestId::anonymous(ReplicaId(0), number);
             let line = format!("txn if {x} exists then del {x} and put {y}x {number} else del {y}");
             let (request, operation) = match kind {
-                0 => (anonymous, Operation::delete("")),
+                0 => (anonymous, Operation::Sweep(Sweep::Ordinary)),
                 1..5 => (anonymous, Operation::put(&x, &y)),
                 5..11 => (named, Operation::put(&x, &y)),
                 11..16 => (named, Operation::delete(&x)),

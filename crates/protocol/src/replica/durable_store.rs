@@ -113,9 +113,9 @@ impl<M: StateMachine> DurableStore<M> {
         {
             return (outcome, true);
         }
-        if command.is_sweep() {
+        if let Operation::Sweep(sweep) = command.operation {
             let has_value = &mut has_value(&mut self.machine);
-            self.requests.remembered_mut().begin_sweep(command, has_value, rules, thresholds);
+            self.requests.remembered_mut().begin_sweep(sweep, has_value, rules, thresholds);
             return (Outcome::Written, false);
         }
         let outcome = self.machine.apply(&command.operation);

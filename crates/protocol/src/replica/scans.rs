@@ -58,7 +58,7 @@ impl Replica<Store> {
         self.store.requests.remembered().excess()
     }
 
-    /// Returns the number that the next [compaction](Command::compaction) must name. Each one changes it, and it is
+    /// Returns the number that the next [compaction](crate::command::Sweep::Compaction) must name. Each one changes it, and it is
     /// 0 if the next one would drop nothing.
     pub fn record_generation(&self) -> u64 {
         self.store.requests.remembered().generation()

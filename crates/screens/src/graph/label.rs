@@ -66,9 +66,10 @@ fn brief(operation: &Operation) -> String {
         Operation::Transaction(_) | Operation::List(_) if operation.size() > BYTES_MAX => {
             format!("{} {key} {}", text::verb(operation), glyphs::CUT)
         }
-        Operation::Put(..) | Operation::Transaction(_) | Operation::List(_) => {
-            operation.to_string()
-        }
+        Operation::Put(..)
+        | Operation::Transaction(_)
+        | Operation::List(_)
+        | Operation::Sweep(_) => operation.to_string(),
         Operation::Get(_) => Operation::get(key).to_string(),
         Operation::Delete(_) => Operation::delete(key).to_string(),
     }

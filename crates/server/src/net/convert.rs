@@ -280,10 +280,8 @@ impl MessageCodec {
             }
         };
         let request = RequestId { client, number };
-        let command = Command { request, operation: unchecked? };
-        if !command.is_sweep() {
-            check_operation(&command.operation)?;
-        }
+        let command = Command::from_stored(request, unchecked?);
+        check_operation(&command.operation)?;
         Ok(command)
     }
 

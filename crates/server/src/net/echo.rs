@@ -81,7 +81,7 @@ fn to_request(number: Option<u64>, operation: &Operation) -> wire::ProposeReques
         Operation::Put(_, value) => Kind::Put(wire::Put { key, value: value.to_vec() }),
         Operation::Get(_) => Kind::Get(wire::Get { key }),
         Operation::Delete(_) => Kind::Delete(wire::Delete { key }),
-        Operation::Transaction(_) | Operation::List(_) => {
+        Operation::Transaction(_) | Operation::List(_) | Operation::Sweep(_) => {
             let bytes = super::wire::Operation::from(operation).encode_to_vec();
             let kind = wire::Operation::decode(&bytes[..]).ok().and_then(|it| it.kind);
             kind.expect("both types have the same definition")

@@ -59,7 +59,7 @@ pub fn decode_membership(bytes: &[u8]) -> Option<Membership> {
 
 #[cfg(test)]
 mod tests {
-    use epaxos_protocol::command::{Operation, Outcome, RequestId, TransactionResult};
+    use epaxos_protocol::command::{Operation, Outcome, RequestId, Sweep, TransactionResult};
     use epaxos_protocol::stored_writes::{ClientNumbers, RecentWrite};
 
     use super::*;
@@ -69,8 +69,9 @@ mod tests {
         let passes = |it: Command| {
             decode_commands(&encode_commands(std::slice::from_ref(&it))) == Some([it].into())
         };
-        let sweep = Command::sweep(ReplicaId(1), 7);
-        assert!(passes(sweep.clone()) && passes(Command::forced_sweep(ReplicaId(1), 7)));
+        let sweep = Command::sweep(ReplicaId(1), 7, Sweep::Ordinary);
+        assert!(passes(sweep.clone()) && passes(Command::sweep(ReplicaId(1), 7, Sweep::Forced)));
+        assert!(passes(Command::sweep(ReplicaId(1), 7, Sweep::Compaction(2))));
         assert!(!passes(Command { request: RequestId::named("ann", 7), ..sweep.clone() }));
         assert!(!passes(Command { operation: Operation::get(""), ..sweep.clone() }));
         assert!(!passes(Command { operation: Operation::put("", "1"), ..sweep }));

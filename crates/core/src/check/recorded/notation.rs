@@ -5,7 +5,7 @@ use std::str::Chars;
 
 use crate::check::recorded::error::NotATrace;
 use epaxos_protocol::command::{
-    Client, Key, Operation, Outcome, Page, RequestId, TransactionResult,
+    Client, Key, Operation, Outcome, Page, RequestId, Sweep, TransactionResult,
 };
 
 /// The operations of a command.
@@ -95,7 +95,7 @@ pub(super) fn operations(text: &str) -> Result<OperationNotation, NotATrace> {
     for part in words(text)? {
         hides_values |= part.iter().any(|word| is_hidden(word.as_bytes()));
         all.push(match &part[..] {
-            [word] if word == "sweep" => Operation::delete(""),
+            [word] if word == "sweep" => Operation::Sweep(Sweep::Ordinary),
             words => Operation::from_words(words)
                 .map_err(|_| NotATrace::Wrong(format!("\"{text}\" is not a command")))?,
         });

@@ -226,6 +226,10 @@ pub(super) fn node_options(plan: &Plan, habits: Habits) -> NodeOptions {
 
 /// Returns whether a node must propose two requests in the order of their arrival.
 fn must_follow(later: &Operation, earlier: &Operation) -> bool {
+    // A sweep has no client for which its order with a write could matter.
+    if [later, earlier].iter().any(|operation| matches!(operation, Operation::Sweep(_))) {
+        return later.is_scan() && earlier.is_scan();
+    }
     let is_shared = |(key, _)| earlier.accesses().any(|(other, _)| other == key);
     later.interferes_with(earlier) || later.accesses().any(is_shared)
 }

@@ -5,7 +5,7 @@ use crate::sim::plan::{DeliveryOrder, Plan};
 use crate::sim::schedule::MessageChoice;
 use crate::sim::simulation::{ChosenAction, Simulation, key};
 use epaxos_protocol::command::{
-    Command, Condition, Key, Listing, Operation, RequestId, Transaction, Value,
+    Condition, Key, Listing, Operation, RequestId, Sweep, Transaction, Value,
 };
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
@@ -93,24 +93,24 @@ impl Simulation<'_> {
     }
 
     /// Returns a sweep. In a quarter of the runs, most are compactions.
-    fn next_sweep(&self) -> Operation {
+    fn next_sweep(&self) -> Sweep {
         if self.plan.seed % 4 == 1 && !self.tickets.is_multiple_of(4) {
             let generations =
                 self.hosts().filter_map(|host| Some(host.replica()?.record_generation()));
             // A guess of the next generation lets a short run have two compactions in a row.
             let generation = generations.max().unwrap_or(0) + u64::from(self.tickets % 4 == 3);
-            Command::compaction(ReplicaId(0), 0, generation).operation
+            Sweep::Compaction(generation)
         } else if self.tickets.is_multiple_of(3) {
-            Operation::put("", "")
+            Sweep::Forced
         } else {
-            Operation::delete("")
+            Sweep::Ordinary
         }
     }
 
     /// Returns a command of a proposal. Some clients name their requests and repeat them.
     pub(super) fn random_command(&mut self) -> ProposedOperation {
         if self.plan.sweeps && self.percent(30) {
-            return self.next_sweep().into();
+            return Operation::Sweep(self.next_sweep()).into();
         }
         let repeats =
             if self.plan.sweeps || self.plan.transactions { 40 } else { self.plan.repeats };

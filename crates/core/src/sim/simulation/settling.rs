@@ -4,7 +4,7 @@ use crate::observe::network::NetworkConditions;
 use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, STEADY_LOAD, Simulation};
 use crate::sim::steady::check_steady_load;
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Operation, Payload};
+use epaxos_protocol::command::{Operation, Payload, Sweep};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::host::Restartable;
@@ -141,7 +141,7 @@ impl Simulation<'_> {
         if !self.plan.sweeps {
             return Ok(());
         }
-        let sweep = vec![Operation::delete("").into()];
+        let sweep = vec![Operation::Sweep(Sweep::Ordinary).into()];
         for proposals in [sweep.clone(), sweep, self.repeated_at_end.clone()] {
             let leader = ReplicaId::all(self.replica_count()).find(|id| self.leads(*id));
             if let Some(id) = leader.filter(|_| !proposals.is_empty()) {

@@ -260,7 +260,7 @@ fn digest(operation: &Operation) -> u64 {
         Operation::Put(_, value) => fnv(fnv(OFFSET, b"p"), value),
         Operation::Get(_) => fnv(OFFSET, b"g"),
         Operation::Delete(_) => fnv(OFFSET, b"d"),
-        Operation::Transaction(_) | Operation::List(_) => {
+        Operation::Transaction(_) | Operation::List(_) | Operation::Sweep(_) => {
             let add = |hash, word: &[u8]| fnv(fnv(hash, &(word.len() as u64).to_le_bytes()), word);
             operation.words().iter().fold(fnv(OFFSET, b"t"), |hash, word| add(hash, word))
         }

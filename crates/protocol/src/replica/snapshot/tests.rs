@@ -32,6 +32,7 @@ impl StateMachine for Values {
                 Outcome::Written
             }
             Operation::Transaction(it) => Outcome::Transacted(it.apply_to(self).into()),
+            Operation::Sweep(_) => Outcome::Written,
             Operation::List(it) => {
                 let entries = self.0.range::<Key, _>((it.start(), std::ops::Bound::Unbounded));
                 Outcome::Listed(it.page(entries).into())

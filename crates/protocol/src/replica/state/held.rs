@@ -197,7 +197,10 @@ impl CountedImage {
 /// Returns the keys through which commands form chains. All lists share a hidden one.
 fn keys(commands: &[Command]) -> impl Iterator<Item = &Key> + Clone {
     commands.iter().flat_map(|Command { operation, .. }| {
-        operation.accesses().map(|(key, _)| key).chain(operation.is_list().then_some(&SCANS))
+        operation
+            .tracked_accesses()
+            .map(|(key, _)| key)
+            .chain(operation.is_list().then_some(&SCANS))
     })
 }
 

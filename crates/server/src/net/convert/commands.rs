@@ -160,7 +160,7 @@ fn write_command(Command { request, operation }: &Command, bytes: &mut Vec<u8>) 
         Operation::Put(key, value) => (PUT, key.as_bytes(), value),
         Operation::Get(key) => (GET, key.as_bytes(), &[]),
         Operation::Delete(key) => (DELETE, key.as_bytes(), &[]),
-        Operation::Transaction(_) | Operation::List(_) => {
+        Operation::Transaction(_) | Operation::List(_) | Operation::Sweep(_) => {
             return write_any_command(request, operation, bytes);
         }
     };

@@ -37,6 +37,7 @@ pub(super) fn check_operation(operation: &Operation) -> Result<(), InvalidMessag
         Operation::Transaction(transaction) => {
             check_transaction(transaction).and(check_bytes([operation].into_iter()))
         }
+        Operation::Sweep(_) => Ok(()),
         Operation::List(listing) => match listing.prefix.len() {
             0..=KEY_MAX => listing.after.as_deref().map_or(Ok(()), check_key),
             length => Err(InvalidMessage::KeyLength(length)),
@@ -80,6 +81,7 @@ impl From<&Operation> for wire::Operation {
             Operation::Delete(key) => Kind::Delete(wire::Delete { key: key.to_string() }),
             Operation::Transaction(transaction) => Kind::Transaction((&**transaction).into()),
             Operation::List(listing) => Kind::List((&**listing).into()),
+            Operation::Sweep(sweep) => return Self::from(&sweep.to_stored()),
         };
         Self { kind: Some(kind) }
     }

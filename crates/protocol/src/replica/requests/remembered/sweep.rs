@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use crate::command::Sweep;
 use crate::command::{Client, Command, Key};
 use crate::replica::requests::remembered::RequestOutcomes;
 use crate::replica::requests::writes::{Ceilings, DroppedNumbers};
@@ -68,13 +69,16 @@ impl RequestOutcomes {
     /// Begins a sweep or a compaction, if it has an effect, and does its first slice. Finishes the one before it first.
     pub(in crate::replica) fn begin_sweep(
         &mut self,
-        sweep: &Command,
+        sweep: Sweep,
         has_value: HasValue,
         rules: &Rules,
         thresholds: &Thresholds,
     ) {
-        let generation = sweep.generation();
-        let is_forced = sweep.operation.change().is_some_and(|(_, value)| value.is_some());
+        let generation = match sweep {
+            Sweep::Compaction(generation) => Some(generation),
+            Sweep::Ordinary | Sweep::Forced => None,
+        };
+        let is_forced = sweep != Sweep::Ordinary;
         let needed = if is_forced { 0 } else { thresholds[Threshold::SweptRecords] };
         // Two replicas may propose one at once. The second must not drop the latest writes.
         if self.repeats_open_sweep(generation, needed) {

@@ -1,4 +1,4 @@
-use crate::command::{Command, Operation, Outcome, RequestId, Transaction};
+use crate::command::{Command, Operation, Outcome, RequestId, Sweep, Transaction};
 use crate::fnv::{OFFSET, fnv};
 use crate::id::ReplicaId;
 use crate::kv::Store;
@@ -80,10 +80,10 @@ impl Workload {
     fn command(&mut self, generation: u64) -> Command {
         let client = self.below(self.clients.len());
         let request = match self.below(100) {
-            0..2 => return Command::sweep(ME, 0),
-            2 => return Command::forced_sweep(ME, 0),
-            3..7 => return Command::compaction(ME, 0, generation),
-            7..9 => return Command::compaction(ME, 0, generation.saturating_sub(1)),
+            0..2 => return Command::sweep(ME, 0, Sweep::Ordinary),
+            2 => return Command::sweep(ME, 0, Sweep::Forced),
+            3..7 => return Command::sweep(ME, 0, Sweep::Compaction(generation)),
+            7..9 => return Command::sweep(ME, 0, Sweep::Compaction(generation.saturating_sub(1))),
             9..14 if !self.sent.is_empty() => {
                 let index = self.below(self.sent.len());
                 return self.sent[index].clone();
@@ -180,8 +180,8 @@ fn sweeping(first: &Command, second: &Command) -> Sliced {
 
 fn pairs() -> [[Command; 2]; 2] {
     [
-        [0, 1].map(|generation| Command::compaction(ME, 0, generation)),
-        [0, 1].map(|number| Command::sweep(ME, number)),
+        [0, 1].map(|generation| Command::sweep(ME, 0, Sweep::Compaction(generation))),
+        [0, 1].map(|number| Command::sweep(ME, number, Sweep::Ordinary)),
     ]
 }
 
