@@ -32,7 +32,8 @@ async fn main() -> anyhow::Result<()> {
 
 async fn measure(keys: u32) -> anyhow::Result<()> {
     let cluster = EmbeddedCluster::start(&ClusterOptions::embedded(3), None, &Handle::current())?;
-    let connect = |id| Connection::new(cluster.endpoint(ReplicaId(id))).context("an endpoint");
+    let connect =
+        |id| Connection::new(cluster.endpoint(ReplicaId(id)), None).context("an endpoint");
     let (reader, writer) = (connect(0)?, connect(1)?);
     for first in (0..keys).step_by(BATCH_MAX) {
         let put = |key| anonymous(Operation::put(&format!("key/{key:09}"), VALUE));

@@ -76,7 +76,7 @@ impl Cluster {
         for listener in [(); 5].map(|()| TcpListener::bind("127.0.0.1:0")) {
             let (address, _runtime) = (listener?.local_addr()?, runtime.enter());
             listed.push(json!({"Host": address.ip(), "Port": address.port()}));
-            connections.push(Connection::new(&address.to_string()).context("an endpoint")?);
+            connections.push(Connection::new(&address.to_string(), None).context("an endpoint")?);
         }
         fs::write(folder.path().join("config.json"), json!({"Replicas": listed}).to_string())?;
         Ok(Self { replicas: Vec::new(), connections, program, keys, folder, runtime })

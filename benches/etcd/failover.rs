@@ -92,7 +92,7 @@ async fn of_replicas(folder: &Path, signal: Signal) -> anyhow::Result<Duration> 
         ]);
         replicas.0.push(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn()?);
     }
-    let connections = ports.iter().map(|port| Connection::new(&format!("127.0.0.1:{port}")));
+    let connections = ports.iter().map(|port| Connection::new(&format!("127.0.0.1:{port}"), None));
     let connections = connections.collect::<Option<Vec<_>>>().context("an address is invalid")?;
     let request = Request {
         request: RequestId::anonymous(ReplicaId(0), 0),

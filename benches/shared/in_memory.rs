@@ -116,13 +116,12 @@ impl InMemoryCluster {
     fn send(&mut self, from: ReplicaId, show: &mut impl FnMut(ReplicaId, ReplicaId, &Message)) {
         for output in self.outputs.drain(..) {
             match output {
-                Output::Send { to, message } => {
+                Output::Send { to, message, .. } => {
                     show(from, to, &message);
                     self.queue.push_back((to, Input::Receive { from, message }));
                 }
-                Output::SendIn { .. } => unreachable!("a replica alone has no epochs"),
                 Output::Reply(_) => self.replies += 1,
-                Output::Observe(_) => {}
+                Output::Observe(_) | Output::Deviate(_) => {}
             }
         }
     }

@@ -120,7 +120,7 @@ impl Load {
             let connection = if self.bare {
                 EchoConnection::new(endpoint).map(Server::Bare)
             } else {
-                Connection::with_tls(endpoint, self.credentials.as_ref()).map(Server::Replica)
+                Connection::new(endpoint, self.credentials.as_ref()).map(Server::Replica)
             };
             let connection = connection
                 .ok_or_else(|| CallError::Unreachable("the address is invalid".to_owned()))?;

@@ -47,7 +47,7 @@ pub fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
             anyhow::ensure!(!survey.is_silent(), "cannot find R{id}: {}", silence(&survey));
             endpoints = survey.addresses().unwrap_or(endpoints);
         } else if arguments.round_robin {
-            endpoints = find_members(&endpoints, credentials.as_ref()).await;
+            (endpoints, _) = find_members(&endpoints, credentials.as_ref()).await;
         }
         unlisted(&endpoints).map_or(Ok(()), |id| check_listed(&config, id))?;
         if let OperationArguments::Watch { .. } = arguments.operation {

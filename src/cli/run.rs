@@ -81,7 +81,7 @@ pub fn run(
     });
     // The states of the replicas, if they ran before, are the first reports.
     cluster.drain_inbox();
-    let result = run::run_session(&mut cluster, &script, &printer, || interrupt.check().is_err());
+    let result = run::run(&mut cluster, &script, &printer, || interrupt.check().is_err());
     let result = result.map(|session| session.into_unanswered(&mut cluster));
     let result = match result {
         Err(RunError::Output(error)) => Err(RunError::Output(error)),

@@ -110,18 +110,8 @@ pub enum RunError {
 
 /// Runs a script until its end, until a command fails, or until `is_interrupted` returns true.
 /// Prints the output of commands to `printer`. The caller prints the trace of the cluster to the
-/// same printer.
+/// same printer. Returns the session, which knows the open proposals.
 pub fn run<W: Write>(
-    cluster: &mut impl Cluster,
-    script: &Script,
-    printer: &Mutex<TracePrinter<W>>,
-    is_interrupted: impl Fn() -> bool,
-) -> Result<(), RunError> {
-    run_session(cluster, script, printer, is_interrupted).map(drop)
-}
-
-/// Like [`run`], and returns the session, which knows the open proposals.
-pub(crate) fn run_session<W: Write>(
     cluster: &mut impl Cluster,
     script: &Script,
     printer: &Mutex<TracePrinter<W>>,

@@ -106,12 +106,7 @@ impl StateFolder {
 
     /// Saves the run of a monitor, and what the user has changed since `start`. Keeps the changes of
     /// other monitors in the meantime, and a file that it cannot read.
-    pub fn save(&self, app: &App, start: &UserState, theme: Option<Theme>) -> anyhow::Result<()> {
-        self.save_as(RunKind::Typed, app, start, theme)
-    }
-
-    /// Like [`Self::save`], for a run of any kind.
-    pub(crate) fn save_as(
+    pub(crate) fn save(
         &self,
         kind: RunKind,
         app: &App,

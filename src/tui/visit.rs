@@ -77,7 +77,7 @@ impl Visit {
     pub fn end(self, app: &mut App, chosen: Option<Theme>) -> anyhow::Result<Option<String>> {
         app.leave_lessons();
         let Some(folder) = self.folder else { return Ok(None) };
-        folder.save_as(self.run_kind, app, &self.start, chosen)?;
+        folder.save(self.run_kind, app, &self.start, chosen)?;
         let part = saved_part(app).map(|part| format!(" {part}")).unwrap_or_default();
         let sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
         Ok(app.context.is_run_saved().then_some(sentence))

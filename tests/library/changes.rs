@@ -7,6 +7,7 @@ use epaxos_core::check::RunChecker;
 use epaxos_core::check::recorded::Recording;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation::check_random_run;
 use epaxos_core::timeline::reader::Recorded;
@@ -102,10 +103,22 @@ fn long_random_runs_with_changes_are_sound() {
         let report = search.run(|_| {});
         assert_eq!(report.failure.map(|it| (it.command(), it.finding)), None);
         let covered = report.coverage;
-        assert!(covered.changed > runs * 9 / 10 && covered.epochs > covered.changed, "{covered:?}");
-        assert!((runs / 8..runs / 2).contains(&covered.changed_with_late_disks), "{covered:?}");
+        assert!(
+            covered[Counter::Changed] > runs * 9 / 10
+                && covered[Counter::Epochs] > covered[Counter::Changed],
+            "{covered:?}"
+        );
+        assert!(
+            (runs / 8..runs / 2).contains(&covered[Counter::ChangedWithLateDisks]),
+            "{covered:?}"
+        );
         assert!(covered.withheld.is_empty(), "{covered:?}");
-        assert!(covered.voided > 0 && covered.entered > 0 && covered.lagging > 0, "{covered:?}");
+        assert!(
+            covered[Counter::Voided] > 0
+                && covered[Counter::Entered] > 0
+                && covered[Counter::Lagging] > 0,
+            "{covered:?}"
+        );
     }
 }
 

@@ -193,7 +193,8 @@ fn check_replay(cluster: &SimulatedCluster, config: &ClusterConfig) {
             (None, StepInput::Restart) => assert!(host.restart(step.now, &mut out)),
             (None, _) => continue,
         }
-        let replayed = out.into_iter().map(|output| Effect::of(output, step.replica, messages));
+        let replayed =
+            out.into_iter().filter_map(|output| Effect::of(output, step.replica, messages));
         assert_eq!(replayed.collect::<Vec<_>>(), step.effects);
     }
     for (host, _) in &hosts {

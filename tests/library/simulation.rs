@@ -8,6 +8,7 @@ use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::pairs::Forgetting;
 use epaxos_core::sim::plan::{DiskModel, Plan};
 use epaxos_core::sim::simulation::{check_random_run, random_run, replay};
@@ -36,7 +37,7 @@ fn check_runs(seeds: Range<u64>) {
         if let Some(failure) = result.failure {
             panic!("{}", failure.script());
         }
-        assert_eq!(result.coverage.schedules, seeds.end - seeds.start);
+        assert_eq!(result.coverage[Counter::Schedules], seeds.end - seeds.start);
     }
 }
 
@@ -114,11 +115,27 @@ fn long_random_runs_cover_the_protocol() {
     }
     let missing: Vec<_> = coverage.missing().collect();
     assert!(missing.is_empty(), "never occurred: {missing:?}");
-    assert!(coverage.fasts > 0 && coverage.slows > 0 && coverage.recovered > 0);
-    assert!(coverage.noops > 0 && coverage.led_again > 0 && coverage.largest_component > 2);
-    assert!(coverage.blips > 0 && coverage.dropped > 0 && coverage.duplicated > 0);
-    assert!(coverage.repeated > 0 && coverage.fetches > 0 && coverage.partial_truncations > 0);
-    assert!(coverage.installed > 0);
+    assert!(
+        coverage[Counter::FastCommits] > 0
+            && coverage[Counter::SlowCommits] > 0
+            && coverage[Counter::Recovered] > 0
+    );
+    assert!(
+        coverage[Counter::Noops] > 0
+            && coverage[Counter::ProposedAgain] > 0
+            && coverage[Counter::LargestComponent] > 2
+    );
+    assert!(
+        coverage[Counter::Blips] > 0
+            && coverage[Counter::Dropped] > 0
+            && coverage[Counter::Duplicated] > 0
+    );
+    assert!(
+        coverage[Counter::Repeated] > 0
+            && coverage[Counter::Fetches] > 0
+            && coverage[Counter::PartialTruncations] > 0
+    );
+    assert!(coverage[Counter::Installed] > 0);
     for forgetting in Forgetting::ALL {
         assert!(coverage.pairs.get(Rule::Q3, forgetting) > 0, "{forgetting:?}");
     }
@@ -127,8 +144,12 @@ fn long_random_runs_cover_the_protocol() {
             assert!(coverage.pairs.get(rule, forgetting) > 0, "{rule}, {forgetting:?}");
         }
     }
-    assert_eq!(coverage.undecided, 0, "the search for a linear order stopped early");
-    assert!(coverage.crashes > coverage.restarts && coverage.restarts > 0 && coverage.timers > 0);
+    assert_eq!(coverage[Counter::Undecided], 0, "the search for a linear order stopped early");
+    assert!(
+        coverage[Counter::Crashes] > coverage[Counter::Restarts]
+            && coverage[Counter::Restarts] > 0
+            && coverage[Counter::Timers] > 0
+    );
 }
 
 const W1_SEED: u64 = 246_888;
@@ -179,7 +200,7 @@ fn a_search_that_keeps_going_plays_the_seeds_after_a_violation() {
     let report = search.run(|_| {});
     let [kind] = &report.kinds[..] else { panic!("{:?}", report.kinds) };
     assert_eq!((&*kind.property, kind.seed), ("durability", 0));
-    assert!(kind.runs > 1 && report.coverage.schedules == 4, "{kind:?}");
+    assert!(kind.runs > 1 && report.coverage[Counter::Schedules] == 4, "{kind:?}");
 }
 
 /// Returns a failed run of a mutation.

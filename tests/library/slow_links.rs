@@ -90,7 +90,7 @@ impl Network {
             let mut out = Vec::new();
             self.replicas[at.index()].step(self.now, input, &mut out);
             for output in out {
-                let Output::Send { to, message } = output else { continue };
+                let Output::Send { to, message, .. } = output else { continue };
                 let is_fetched = to == LATE
                     && self.replicas[2].installed_snapshots() > 0
                     && matches!(message, Message::Commit(_))

@@ -95,7 +95,7 @@ fn view_of_repeated_request() -> View {
         let effects = out.into_iter().filter_map(|output| match output {
             Output::Observe(event) => Some(Effect::Event(event)),
             Output::Reply(reply) => Some(Effect::Reply(reply)),
-            Output::Send { .. } | Output::SendIn { .. } => None,
+            Output::Send { .. } | Output::Deviate(_) => None,
         });
         // Only the effects matter here. The step input `Wake` adds no trace lines.
         let (input, effects) = (StepInput::Wake, effects.collect());
@@ -179,7 +179,8 @@ fn view_of_truncation() -> View {
     for (from, message) in messages {
         let mut out = Vec::new();
         replica.step(Time(0), Input::Receive { from, message }, &mut out);
-        let effects = out.into_iter().map(|output| Effect::of(output, ReplicaId(0), &mut sent));
+        let effects =
+            out.into_iter().filter_map(|output| Effect::of(output, ReplicaId(0), &mut sent));
         let (input, effects) = (StepInput::Wake, effects.collect());
         let (replica, now) = (ReplicaId(0), Time(0));
         view.apply(ClusterEvent::Step(Step { replica, now, input, effects, timer: None }.into()));

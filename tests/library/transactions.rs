@@ -5,6 +5,7 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation::random_run;
 use epaxos_protocol::command::{Command, Operation, RequestId};
@@ -48,9 +49,14 @@ fn random_runs_with_transactions_are_decided_and_right() {
     let mut installed = 0;
     for plan in sample(plans) {
         let run = random_run(&plan);
-        assert_eq!((run.finding, run.coverage.undecided), (None, 0), "seed {}", plan.seed);
-        repeated += run.coverage.repeated;
-        installed += run.coverage.installed;
+        assert_eq!(
+            (run.finding, run.coverage[Counter::Undecided]),
+            (None, 0),
+            "seed {}",
+            plan.seed
+        );
+        repeated += run.coverage[Counter::Repeated];
+        installed += run.coverage[Counter::Installed];
     }
     assert!(repeated > capped(400) && installed > 0, "{repeated}, {installed}");
 }

@@ -2,35 +2,28 @@
 
 use std::collections::BTreeMap;
 
+use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::coverage::Coverage;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::shrink::shrink;
 use epaxos_core::sim::simulation::{check_random_run, random_run};
-use epaxos_protocol::thresholds::SliceRules;
+use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::support::mutations;
 
 /// Returns the plan of a seed with wrong rules for the slices of a sweep.
-fn with_slice_rules(seed: u64, rules: SliceRules) -> Plan {
+fn with_slice_rules(seed: u64, rules: &'static Rules) -> Plan {
     let mut plan = Plan::from_seed(seed, Some(5));
-    plan.config.options.thresholds = plan.config.options.thresholds.with_slice_rules(rules);
+    plan.config.options.rules = rules;
     plan
 }
 
-/// A write changes a record that the sweep has not reached, so that the sweep also affects the write.
-const LATE_VISIT: SliceRules = SliceRules { visits_ahead: false, ..SliceRules::STANDARD };
-
-/// A retry counts as new while its number is on the way from its record to the swept ones.
-const NO_CEILINGS: SliceRules = SliceRules { heeds_ceilings: false, ..SliceRules::STANDARD };
-
 #[test]
 fn half_of_the_plans_leave_replicas_unattended() {
-    let is_unattended = |seed: &u64| Plan::from_seed(*seed, None).config.options.is_unattended;
+    let is_unattended = |seed: &u64| Plan::from_seed(*seed, None).unattended;
     assert!((450..550).contains(&(0..1000).filter(is_unattended).count()));
-    assert!(
-        !(0..100).any(|seed| Plan::from_seed(seed, None).scriptable().config.options.is_unattended)
-    );
+    assert!(!(0..100).any(|seed| Plan::from_seed(seed, None).scriptable().unattended));
 }
 
 #[test]
@@ -53,10 +46,10 @@ fn no_rule_of_the_mode_applies_while_all_replicas_are_attended() {
     let mut coverage = Coverage::default();
     for seed in [137, 401, 716, 64_763] {
         let mut plan = Plan::from_seed(seed, Some(5));
-        plan.config.options.is_unattended = false;
+        plan.unattended = false;
         coverage.add(&check_random_run(&plan).coverage);
     }
-    assert!(coverage.recoveries > 0 && coverage.lasting == 0, "{coverage:?}");
+    assert!(coverage[Counter::Recoveries] > 0 && coverage[Counter::Lasting] == 0, "{coverage:?}");
     assert_eq!(coverage.unattended_rules().find(|(_, count)| *count > 0), None);
 }
 
@@ -66,13 +59,13 @@ fn only_unattended_runs_detect_the_mutations_of_their_rules() {
     without_d6.config.options.rules = &mutations::D6_AMONG_FIVE;
     for (mut plan, expected) in [
         (without_d6, "both access"),
-        (with_slice_rules(137, LATE_VISIT), "remember different writes"),
-        (with_slice_rules(716, NO_CEILINGS), "takes effect in both"),
+        (with_slice_rules(137, &mutations::LATE_VISIT), "remember different writes"),
+        (with_slice_rules(716, &mutations::NO_CEILINGS), "takes effect in both"),
     ] {
         assert_eq!(random_run(&Plan::from_seed(plan.seed, Some(5))).finding, None);
         let finding = random_run(&plan).finding.expect(expected);
         assert!(finding.sentence.contains(expected), "{finding:?}");
-        plan.config.options.is_unattended = false;
+        plan.unattended = false;
         assert_eq!(random_run(&plan).finding, None, "{expected}");
     }
 }
@@ -98,7 +91,7 @@ fn long_a_failure_is_shrunk_and_says_that_a_script_cannot_show_it() {
 #[test]
 #[ignore = "long"]
 fn long_a_failure_between_slices_is_shrunk() {
-    let plan = with_slice_rules(1853, NO_CEILINGS);
+    let plan = with_slice_rules(1853, &mutations::NO_CEILINGS);
     let run = check_random_run(&plan);
     let shrunk = shrink(&plan, &run.actions, &run.finding.unwrap(), || true);
     assert_eq!(shrunk.finding.unwrap().property, "once");
@@ -109,7 +102,7 @@ fn long_a_failure_between_slices_is_shrunk() {
 #[test]
 #[ignore = "long"]
 fn long_a_script_says_that_it_omits_the_permanent_faults() {
-    let plan = with_slice_rules(336, NO_CEILINGS);
+    let plan = with_slice_rules(336, &mutations::NO_CEILINGS);
     let run = random_run(&plan);
     let script = shrink(&plan, &run.actions, &run.finding.unwrap(), || false).script.unwrap();
     assert!(script.to_string().contains("may miss the violation"), "{script}");

@@ -96,7 +96,8 @@ fn long_a_paused_replica_says_who_has_paused_it() {
     let (first, address) = cluster.observed(0, &["--paused"]);
     let _others = [1, 2].map(|id| Process::listening(id, &cluster.config));
     let _runtime = RUNTIME.enter();
-    let client = NamedClient::connect(&cluster.ports.endpoints()[0], "ann").expect("an address");
+    let client =
+        NamedClient::connect(&cluster.ports.endpoints()[0], "ann", None).expect("an address");
     let client = client.with_timeout(std::time::Duration::from_secs(1)).telling_deadline();
     let check = |by: &str| {
         let reason = format!("R0 is paused by {by}");
@@ -134,7 +135,8 @@ fn a_failed_replica_is_not_alive() {
     let cluster = ProcessCluster::stopped(3);
     let (_first, address) = cluster.observed(0, &["--panic-at", "R0=boom"]);
     let _runtime = RUNTIME.enter();
-    let client = NamedClient::connect(&cluster.ports.endpoints()[0], "ann").expect("an address");
+    let client =
+        NamedClient::connect(&cluster.ports.endpoints()[0], "ann", None).expect("an address");
     let client = client.with_timeout(std::time::Duration::from_millis(500));
     let down = (503, "R0 is down\n".to_owned());
     for page in ["/livez", "/readyz"] {

@@ -44,7 +44,8 @@ impl ProcessCluster {
         let request = RequestId::anonymous(ReplicaId(0), 0);
         let invalid = command::Command { request, operation: Operation::put("", "1") };
         let answer = RUNTIME.block_on(async {
-            let connection = Connection::new(&self.endpoint(0)).expect("the endpoint is valid");
+            let connection =
+                Connection::new(&self.endpoint(0), None).expect("the endpoint is valid");
             connection.propose(&invalid).await
         });
         assert!(matches!(answer, Err(CallError::Rejected(_))), "{answer:?}");

@@ -20,7 +20,7 @@ mod lock;
 /// Lets more clients write the first key of the lock than its record holds.
 fn raise_floor(cluster: &ProcessCluster) {
     let _runtime = RUNTIME.enter();
-    let connection = Connection::new(&cluster.endpoint(1)).unwrap();
+    let connection = Connection::new(&cluster.endpoint(1), None).unwrap();
     for batch in 0..2 {
         let delete = |client| command::Command {
             request: RequestId::named(&format!("{batch}-{client}"), (1 << 62) + batch),

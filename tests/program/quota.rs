@@ -34,7 +34,7 @@ impl ProcessCluster {
 
     fn connect(&self) -> Connection {
         let _runtime = RUNTIME.enter();
-        Connection::new(&self.ports.endpoints()[0]).unwrap()
+        Connection::new(&self.ports.endpoints()[0], None).unwrap()
     }
 
     fn propose_numbered(&self, number: u64, operation: Operation) -> Result<Outcome, CallError> {

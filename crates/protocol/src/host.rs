@@ -57,9 +57,7 @@ use crate::journal::{JournalEntry, LogProgress};
 use crate::membership::Participant;
 use crate::message::{Envelope, SnapshotContent};
 use crate::quorum::{Quorums, ReplicaSet};
-use crate::replica::{
-    CopyOrder, Deviation, DurableStore, Input, Options, Output, Replica, StoredState,
-};
+use crate::replica::{CopyOrder, DurableStore, Input, Options, Output, Replica, StoredState};
 use crate::time::Time;
 use crate::validity::InvalidState;
 
@@ -219,12 +217,6 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
                 replica.set_unattended(is_unattended);
             }
         }
-    }
-
-    /// Returns a rule of the unattended mode that has made a difference since it was last returned.
-    #[doc(hidden)]
-    pub fn take_deviation(&mut self) -> Option<Deviation> {
-        self.replica_mut()?.take_deviation()
     }
 
     /// Returns the size of the commands that the replica holds back. A proposal that raises it was held.

@@ -175,7 +175,7 @@
 //! let sent: Vec<_> = out
 //!     .iter()
 //!     .filter_map(|output| match output {
-//!         Output::Send { to, message } => Some(format!("{to} {message}")),
+//!         Output::Send { to, message, .. } => Some(format!("{to} {message}")),
 //!         _ => None,
 //!     })
 //!     .collect();

@@ -259,15 +259,15 @@ impl<M: StateMachine> Participant<M> {
     fn send(&self, receivers: ReplicaSet, message: ChangeMessage, out: &mut Vec<Output>) {
         let message = Message::Change(Box::new(message));
         let receivers = receivers.without(self.replica.id().into());
-        out.extend(receivers.iter().map(|to| Output::Send { to, message: message.clone() }));
+        out.extend(receivers.iter().map(|to| Output::send(to, message.clone())));
     }
 }
 
 /// Names the epoch in all messages that have none yet.
 fn address(outputs: &mut [Output], epoch: u64) {
     for output in outputs {
-        if let Output::Send { to, message } = output {
-            *output = Output::SendIn { epoch, to: *to, message: message.clone() };
+        if let Output::Send { epoch: named, .. } = output {
+            named.get_or_insert(epoch);
         }
     }
 }

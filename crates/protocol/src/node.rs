@@ -43,7 +43,7 @@ use crate::journal::JournalEntry;
 use crate::kv::Store;
 use crate::message::Envelope;
 use crate::quorum::ReplicaSet;
-use crate::replica::{Deviation, Replica, StoredState};
+use crate::replica::{Replica, StoredState};
 use crate::step::{Effect, StepInput, Stepper};
 use crate::time::Time;
 
@@ -330,6 +330,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             NodeReport::Step(self.stepper.describe(now, input, effects))
         });
         self.actions.push_back(Action::Report(report));
+        for deviation in self.stepper.deviations.drain(..) {
+            self.actions.push_back(Action::Report(NodeReport::Deviated(deviation)));
+        }
         if let Some(outbox) = &mut self.outbox {
             outbox.hold(now, &mut self.effects, self.stepper.host.durable());
         }
@@ -424,12 +427,6 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     pub fn is_unattended(&self) -> bool {
         let rules = &self.host().options().rules.node;
         self.may_be_unattended && (rules.is_unattended)(self.gate.is_paused())
-    }
-
-    /// See [`Restartable::take_deviation`].
-    #[doc(hidden)]
-    pub fn take_deviation(&mut self) -> Option<Deviation> {
-        self.stepper.host.take_deviation()
     }
 
     /// Tells an unattended replica which peers work, but have large messages in transit. It then starts

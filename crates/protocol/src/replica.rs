@@ -87,7 +87,6 @@ use crate::instance::Instance;
 use crate::message::Message;
 use crate::quorum::ReplicaSet;
 use crate::replica::copy::OpenOrder;
-use crate::replica::deviations::Deviations;
 use crate::replica::state::{
     Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
 };
@@ -127,21 +126,23 @@ pub enum Output {
         to: ReplicaId,
         /// The message.
         message: Message,
-    },
-    /// Like [`Output::Send`], for a message that names its epoch. Only a [`Restartable`](crate::host::Restartable) returns this,
-    /// once its cluster changes the members.
-    SendIn {
-        /// The epoch.
-        epoch: u64,
-        /// The receiver.
-        to: ReplicaId,
-        /// The message.
-        message: Message,
+        /// The epoch that the message names. A [`Restartable`](crate::host::Restartable) sets it once its cluster
+        /// changes the members.
+        epoch: Option<u64>,
     },
     /// Answer a client, if it is connected to this host.
     Reply(Reply),
     /// Publish an event to the subscribers.
     Observe(Box<Event>),
+    /// Count that a rule of unattended replicas has made a difference.
+    Deviate(Deviation),
+}
+
+impl Output {
+    /// Returns the output for a message that names no epoch yet.
+    pub fn send(to: ReplicaId, message: Message) -> Self {
+        Self::Send { to, message, epoch: None }
+    }
 }
 
 /// One EPaxos replica as a state machine without clock, randomness or I/O.
@@ -178,7 +179,6 @@ pub struct Replica<M> {
     /// The changes that the host has not taken yet. `None` without [`Options::journaled`].
     unstored: Option<Box<Unstored>>,
     copy: OpenOrder,
-    deviations: Deviations,
 }
 
 impl<M: StateMachine> Replica<M> {
@@ -295,7 +295,7 @@ impl<M: StateMachine> Replica<M> {
     /// Sends a message to each of `receivers`, in ring order.
     fn send(&self, receivers: ReplicaSet, message: &Message, out: &mut Vec<Output>) {
         let receivers = self.options.others().filter(|peer| receivers.contains(*peer));
-        out.extend(receivers.map(|to| Output::Send { to, message: message.clone() }));
+        out.extend(receivers.map(|to| Output::send(to, message.clone())));
     }
 
     /// Sends the first request of a phase.

@@ -135,6 +135,10 @@ pub struct Rules {
     pub keeps_swept_numbers: fn() -> bool,
     /// So does a forced one.
     pub keeps_forced_numbers: fn() -> bool,
+    /// A sweep in slices looks as if it had happened at once: before a write, it visits the records of its keys.
+    pub visits_ahead: fn() -> bool,
+    /// Meanwhile, a number up to the ceiling of its client may be one that the sweep drops.
+    pub heeds_ceilings: fn() -> bool,
 
     // Missed decisions and truncation.
     /// A replica that asks for missed decisions receives nothing else.
@@ -206,6 +210,8 @@ impl Rules {
         precedes_scan: Payload::affects_scans,
         keeps_swept_numbers: || true,
         keeps_forced_numbers: || true,
+        visits_ahead: || true,
+        heeds_ceilings: || true,
         decision,
         truncates: Dependencies::intersection,
         forgets_keys: Dependencies::intersection,

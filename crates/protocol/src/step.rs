@@ -14,7 +14,7 @@ use crate::id::{InstanceId, MessageId, ReplicaId};
 use crate::kv::Store;
 use crate::message::Envelope;
 use crate::quorum::ReplicaSet;
-use crate::replica::{Input, Output, StoredState};
+use crate::replica::{Deviation, Input, Output, StoredState};
 use crate::snapshot::InstalledState;
 use crate::time::Time;
 
@@ -199,21 +199,19 @@ impl StepInput {
 
 impl Effect {
     /// Converts an output of the state machine. Messages get a name from their sender and `sent`,
-    /// the number of messages that it has sent, which this function increments.
+    /// the number of messages that it has sent, which this function increments. A deviation is no effect,
+    /// since no recording has it.
     #[inline]
-    pub fn of(output: Output, sender: ReplicaId, sent: &mut u64) -> Self {
-        let mut next_id =
-            || MessageId { sender, number: std::mem::replace(sent, *sent + 1), copy: 0 };
-        match output {
-            Output::Send { to, message } => {
-                Self::Send(Envelope { id: next_id(), to, message, epoch: 0 })
-            }
-            Output::SendIn { epoch, to, message } => {
-                Self::Send(Envelope { id: next_id(), to, message, epoch })
+    pub fn of(output: Output, sender: ReplicaId, sent: &mut u64) -> Option<Self> {
+        Some(match output {
+            Output::Send { to, message, epoch } => {
+                let id = MessageId { sender, number: std::mem::replace(sent, *sent + 1), copy: 0 };
+                Self::Send(Envelope { id, to, message, epoch: epoch.unwrap_or(0) })
             }
             Output::Reply(reply) => Self::Reply(reply),
             Output::Observe(event) => Self::Event(event),
-        }
+            Output::Deviate(_) => return None,
+        })
     }
 
     /// Returns the event, if the effect is one.
@@ -233,6 +231,8 @@ pub struct Stepper {
     pub host: Restartable<Store>,
     /// The number of its next message.
     pub sent: u64,
+    /// The deviations of the last step.
+    pub(crate) deviations: Vec<Deviation>,
     /// A reusable buffer.
     outputs: Vec<Output>,
 }
@@ -240,7 +240,7 @@ pub struct Stepper {
 impl Stepper {
     /// Creates a stepper whose first message has the number 0.
     pub fn new(host: Restartable<Store>) -> Self {
-        Self { host, sent: 0, outputs: Vec::new() }
+        Self { host, sent: 0, deviations: Vec::new(), outputs: Vec::new() }
     }
 
     /// Executes a step, and returns it. The input must be possible: a replica that is down accepts only
@@ -285,7 +285,13 @@ impl Stepper {
         let id = self.host.id();
         // A log keeps many steps, and none needs spare room.
         effects.reserve_exact(outputs.len());
-        effects.extend(outputs.drain(..).map(|output| Effect::of(output, id, &mut self.sent)));
+        self.deviations.clear();
+        for output in outputs.drain(..) {
+            match output {
+                Output::Deviate(deviation) => self.deviations.push(deviation),
+                output => effects.extend(Effect::of(output, id, &mut self.sent)),
+            }
+        }
     }
 
     fn execute(&mut self, now: Time, input: StepInput, out: &mut Vec<Output>) {

@@ -118,26 +118,7 @@ impl Threshold {
 
 /// A value for each [`Threshold`]. All replicas of a cluster must have the same ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Thresholds(
-    [u64; Threshold::COUNT],
-    /// A released struct such as `Rules` gains no field, and the thresholds reach every sweep too.
-    SliceRules,
-);
-
-/// The rules that let a sweep in slices look as if it had happened at once. Tests replace single ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[doc(hidden)]
-pub struct SliceRules {
-    /// Before a write, the sweep visits the records of its keys.
-    pub visits_ahead: bool,
-    /// A number up to the ceiling of its client may be one that the sweep drops.
-    pub heeds_ceilings: bool,
-}
-
-impl SliceRules {
-    /// The correct rules.
-    pub const STANDARD: Self = Self { visits_ahead: true, heeds_ceilings: true };
-}
+pub struct Thresholds([u64; Threshold::COUNT]);
 
 /// Why a threshold cannot have a value.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -172,17 +153,6 @@ impl Thresholds {
         Ok(thresholds)
     }
 
-    /// Returns the thresholds with other rules for the slices of a sweep, for tests.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_slice_rules(self, slice_rules: SliceRules) -> Self {
-        Self(self.0, slice_rules)
-    }
-
-    pub(crate) fn slice_rules(&self) -> SliceRules {
-        self.1
-    }
-
     /// Returns the thresholds that are below their defaults, with their values.
     pub fn lowered(&self) -> impl Iterator<Item = (Threshold, u64)> {
         let all = Threshold::ALL.into_iter().zip(self.0);
@@ -192,7 +162,7 @@ impl Thresholds {
 
 impl Default for Thresholds {
     fn default() -> Self {
-        Self(Threshold::ALL.map(Threshold::default_value), SliceRules::STANDARD)
+        Self(Threshold::ALL.map(Threshold::default_value))
     }
 }
 

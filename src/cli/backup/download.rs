@@ -14,7 +14,7 @@ use crate::cli::cluster_options::read_config;
 use crate::cli::resources;
 use crate::files::streams::Blocking;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::client::find_members_and_strangers;
+use epaxos_server::client::find_members;
 use epaxos_server::net::backup::take_backup;
 use epaxos_server::net::backup_file::{BackupHeader, BackupReader};
 use epaxos_server::net::client::CallError;
@@ -75,8 +75,7 @@ struct Download<'a> {
 impl Download<'_> {
     /// Asks each replica in turn. Begins again within the time limit, since a cluster may just be starting.
     async fn ask_all(&self, addresses: &[String]) -> anyhow::Result<(BackupHeader, ReplicaId)> {
-        let (addresses, strangers) =
-            &find_members_and_strangers(addresses, self.credentials.as_ref()).await;
+        let (addresses, strangers) = &find_members(addresses, self.credentials.as_ref()).await;
         let start = Instant::now();
         loop {
             let (mut reasons, mut may_help) = (Vec::new(), false);

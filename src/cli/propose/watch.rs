@@ -16,7 +16,7 @@ use crate::files::streams;
 use epaxos_protocol::command::{Value, text};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::node::{ResetReason, WatchUpdate};
-use epaxos_server::client::{ClientError, find_members_and_strangers};
+use epaxos_server::client::{ClientError, find_members};
 use epaxos_server::net::client::{CallError, Updates, WatchConnection};
 use epaxos_server::security::credentials::Credentials;
 
@@ -56,7 +56,7 @@ async fn follow(
     let (mut endpoints, mut first) = (endpoints.to_vec(), 0);
     loop {
         let strangers;
-        (endpoints, strangers) = find_members_and_strangers(&endpoints, credentials).await;
+        (endpoints, strangers) = find_members(&endpoints, credentials).await;
         let mut candidates = Vec::new();
         let all = ReplicaId::all(endpoints.len()).zip(&endpoints);
         for (id, endpoint) in all.cycle().skip(first).take(endpoints.len()) {

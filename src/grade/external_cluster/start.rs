@@ -68,7 +68,7 @@ impl ExternalCluster {
             let connection = match (&options.start, &options.credentials) {
                 // The time limits of a network would end the calls to a replica that is only busy.
                 (Some(_), None) => Connection::at_distance(&address, Distance::SameProcess),
-                (_, credentials) => Connection::with_tls(&address, credentials.as_ref()),
+                (_, credentials) => Connection::new(&address, credentials.as_ref()),
             };
             connection.ok_or_else(|| format!("\"{address}\" is not an address"))
         };

@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 use crate::tools::simulate::kinds::ViolationKind;
 use crate::tools::simulate::{Failure, SearchReport};
 use epaxos_core::observe::count::counted;
+use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::coverage::Coverage;
 use epaxos_core::sim::pairs::Forgetting;
 use epaxos_protocol::event::Rule;
@@ -18,7 +19,7 @@ impl SearchReport {
         if let Some(Failure { plan, finding, .. }) = &self.failure {
             return format!("violation of {} with seed {}", finding.property, plan.seed);
         }
-        let (completed, requested) = (self.coverage.schedules, self.requested);
+        let (completed, requested) = (self.coverage[Counter::Schedules], self.requested);
         let plural = if requested == 1 { "" } else { "s" };
         let (all, done) = (HumanCount(requested), HumanCount(completed));
         let runs = if completed < requested {
@@ -26,7 +27,7 @@ impl SearchReport {
         } else {
             format!("{all} run{plural}")
         };
-        match self.coverage.undecided {
+        match self.coverage[Counter::Undecided] {
             0 => format!("{runs}, no violation"),
             undecided => format!(
                 "{runs}, no violation found, {} undecided: the search for a linear order of the \
@@ -38,9 +39,9 @@ impl SearchReport {
 
     /// Summarizes the result in one word, for programs.
     fn verdict_word(&self) -> &'static str {
-        match (&self.failure, self.coverage.undecided) {
+        match (&self.failure, self.coverage[Counter::Undecided]) {
             (Some(_), _) => "violation",
-            (None, _) if self.coverage.schedules < self.requested => "interrupted",
+            (None, _) if self.coverage[Counter::Schedules] < self.requested => "interrupted",
             (None, 0) => "sound",
             (None, _) => "undecided",
         }
@@ -117,58 +118,18 @@ fn pair_table(coverage: &Coverage) -> String {
 
 /// Returns the counters with their names.
 fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
-    let mut rows = vec![
-        ("schedules".to_owned(), coverage.schedules),
-        ("steps".to_owned(), coverage.steps),
-        ("fast commits".to_owned(), coverage.fasts),
-        ("slow commits".to_owned(), coverage.slows),
-        ("recoveries".to_owned(), coverage.recoveries),
-        ("recovered commits".to_owned(), coverage.recovered),
-    ];
-    rows.extend(
-        Rule::ALL
-            .into_iter()
-            .map(|rule| (format!("rule {}", rule.name()), coverage.rules[rule as usize])),
-    );
-    let others = [
-        ("no-ops executed", coverage.noops),
-        ("proposed again", coverage.led_again),
-        ("components over 1", coverage.components),
-        ("largest component", coverage.largest_component),
-        ("blips", coverage.blips),
-        ("messages lost", coverage.dropped),
-        ("messages duplicated", coverage.duplicated),
-        ("crashes", coverage.crashes),
-        ("restarts", coverage.restarts),
-        ("timers", coverage.timers),
-        ("truncated", coverage.truncations),
-        ("truncated despite lag", coverage.partial_truncations),
-        ("lagging", coverage.lagging),
-        ("caught up", coverage.caught_up),
-        ("snapshots installed", coverage.installed),
-        ("requests repeated", coverage.repeated),
-        ("fetches", coverage.fetches),
-        ("held back", coverage.held_back),
-        ("batches split", coverage.splits),
-        ("unreachable reported", coverage.suspicions),
-        ("steady loads", coverage.steady_loads),
-        ("runs with lasting faults", coverage.lasting),
-        ("excused, withholding", coverage.excused[0]),
-        ("excused, memory limit", coverage.excused[1]),
-        ("excused, two lagging", coverage.excused[2]),
-        ("withheld and pointed out", coverage.pointed_out),
-        ("runs with a change", coverage.changed),
-        ("changed with late disks", coverage.changed_with_late_disks),
-        ("established epochs", coverage.epochs),
-        ("lost disks", coverage.wipes),
-        ("no-ops beyond a cut", coverage.voided),
-        ("starts from a snapshot", coverage.entered),
+    let rules =
+        Rule::ALL.map(|rule| (format!("rule {}", rule.name()), coverage.rules[rule as usize]));
+    let derived = [
         ("withheld changes", coverage.withheld.len() as u64),
-        ("histories undecided", coverage.undecided),
         ("longest settling, ms", coverage.longest_settling_us / 1000),
     ];
-    let others = others.into_iter().chain(coverage.modes()).chain(coverage.unattended_rules());
-    rows.extend(others.map(|(name, count)| (name.to_owned(), count)));
+    let named =
+        coverage.counts().chain(derived).chain(coverage.modes()).chain(coverage.unattended_rules());
+    let mut rows: Vec<_> = named.map(|(name, count)| (name.to_owned(), count)).collect();
+    // The rules belong to the recoveries.
+    let after_recoveries = Counter::Recovered as usize + 1;
+    rows.splice(after_recoveries..after_recoveries, rules);
     rows
 }
 
@@ -179,7 +140,9 @@ mod tests {
     #[test]
     fn a_verdict_tells_violations_undecided_and_interrupted_runs_apart() {
         let report = |schedules, undecided| {
-            let coverage = Coverage { schedules, undecided, ..Coverage::default() };
+            let mut coverage = Coverage::default();
+            coverage[Counter::Schedules] = schedules;
+            coverage[Counter::Undecided] = undecided;
             SearchReport { requested: 10_000, coverage, failure: None, kinds: Vec::new() }
         };
         let sound = report(10_000, 0);

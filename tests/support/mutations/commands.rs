@@ -17,6 +17,12 @@ pub const SWEEP_FORGETS: Rules =
 pub const FORCED_SWEEP_FORGETS: Rules =
     Rules { name: "forced-sweep-forgets", keeps_forced_numbers: || false, ..STANDARD };
 
+/// A write changes a record that the sweep has not reached, so that the sweep also affects the write.
+pub const LATE_VISIT: Rules = Rules { name: "late-visit", visits_ahead: || false, ..STANDARD };
+
+/// A retry counts as new while its number is on the way from its record to the swept ones.
+pub const NO_CEILINGS: Rules = Rules { name: "no-ceilings", heeds_ceilings: || false, ..STANDARD };
+
 /// A failed transaction leaves no record, so its repetition may succeed.
 pub const FORGET_FAILED_SWAP: Rules =
     Rules { name: "forget-failed-swap", remembers_result: |result| result.succeeded, ..STANDARD };

@@ -93,7 +93,7 @@ impl Session {
                 no_output(cluster.set_clock(*replica, Time::default() + *time))
             }
             ScriptCommand::Topology { sites } if sites.is_empty() => {
-                Ok(topology::table(cluster.view()))
+                Ok(topology::table(cluster.view(), false))
             }
             ScriptCommand::Slow { .. } if cluster.view().config.external => {
                 Err("the timers of another implementation cannot be stretched; use pause and step"

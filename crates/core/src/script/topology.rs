@@ -120,16 +120,8 @@ fn complete(topology: Topology) -> Result<Topology, String> {
 
 /// Returns a table of the sites, in milliseconds: the median commit latency on each path with its
 /// closed form, and the round-trip times. The first line has the headings.
-pub fn table(view: &View) -> Vec<String> {
-    table_with(view, false)
-}
-
-/// Like [`table`], with the median time to the answer.
-pub fn table_with_answers(view: &View) -> Vec<String> {
-    table_with(view, true)
-}
-
-fn table_with(view: &View, has_answers: bool) -> Vec<String> {
+/// With `has_answers`, it also has the median time to the answer.
+pub fn table(view: &View, has_answers: bool) -> Vec<String> {
     let Some(topology) = &view.conditions.topology else {
         return vec!["no topology is set".to_owned()];
     };

@@ -63,9 +63,7 @@ pub struct SimulatedCluster {
 
 impl SimulatedCluster {
     /// Creates a cluster whose replicas have received no input.
-    pub fn new(mut config: ClusterConfig) -> Self {
-        // The plan of a random run may have this option, but a script fixes the steps.
-        config.options.is_unattended = false;
+    pub fn new(config: ClusterConfig) -> Self {
         let removed = RemovedRule::of(config.options.rules);
         Self {
             checker: removed.map(|_| Box::new(Checker::for_options(&config.options))),

@@ -8,6 +8,7 @@
 
 pub mod closed_loop;
 pub mod cluster;
+pub mod counter;
 pub mod coverage;
 mod modes;
 pub mod pairs;

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 
 use strum::{EnumCount, IntoStaticStr, VariantArray};
 
-use crate::sim::modes::ModeCounts;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 
@@ -43,11 +42,7 @@ impl Forgetting {
 
 /// For each rule and each way to forget, the number of runs with this pair.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PairCounts(
-    [[u64; Forgetting::COUNT]; Rule::ALL.len()],
-    /// These belong to the coverage, but a released struct with only public fields gains none.
-    pub(super) ModeCounts,
-);
+pub struct PairCounts([[u64; Forgetting::COUNT]; Rule::ALL.len()]);
 
 impl PairCounts {
     /// Returns the number of runs with a pair.
@@ -59,7 +54,6 @@ impl PairCounts {
     pub fn add(&mut self, other: &Self) {
         let counts = self.0.as_flattened_mut().iter_mut();
         counts.zip(other.0.as_flattened()).for_each(|(mine, theirs)| *mine += theirs);
-        self.1.add(&other.1);
     }
 }
 

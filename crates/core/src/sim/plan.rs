@@ -38,9 +38,10 @@ pub use self::rounds::{Frozen, LateRound};
 pub struct Plan {
     /// The random seed for everything else.
     pub seed: u64,
-    /// The configuration of the cluster. With the option `is_unattended`, the seed also selects which replicas are
-    /// unattended, and when.
+    /// The configuration of the cluster.
     pub config: ClusterConfig,
+    /// Whether replicas are unattended, as servers are. The seed selects which, and when.
+    pub unattended: bool,
     /// The number of keys.
     pub keys: u8,
     /// Writes, in percent of the operations.
@@ -170,9 +171,8 @@ impl Plan {
     /// Leaves replicas unattended for half of the seeds.
     fn in_random_mode(mut self) -> Self {
         let mut rng = Rng::with_seed(self.seed ^ MODE);
-        self.config.options.is_unattended = rng.bool();
-        let has_lag =
-            self.config.options.is_unattended && self.rounds.is_empty() && rng.u8(..4) == 0;
+        self.unattended = rng.bool();
+        let has_lag = self.unattended && self.rounds.is_empty() && rng.u8(..4) == 0;
         if has_lag { self.with_overlapping_lag(&mut rng) } else { self }
     }
 
@@ -230,9 +230,14 @@ impl Plan {
     /// Returns the plan without the conditions that a script cannot cause: lost writes, anonymous
     /// clients, sweeps, and unattended replicas.
     #[must_use]
-    pub fn scriptable(mut self) -> Self {
-        self.config.options.is_unattended = false;
-        Self { disks: DiskModel::Immediate, anonymous: false, sweeps: false, ..self }
+    pub fn scriptable(self) -> Self {
+        Self {
+            disks: DiskModel::Immediate,
+            anonymous: false,
+            sweeps: false,
+            unattended: false,
+            ..self
+        }
     }
 
     /// Returns a variant with rounds, in which replicas truncate. Each round begins with a few
@@ -328,6 +333,7 @@ impl Plan {
             suspicions: 0,
             steady_load: false,
             sweeps: false,
+            unattended: false,
             transactions: false,
             changes: 0,
             partitions,

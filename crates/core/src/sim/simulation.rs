@@ -33,6 +33,7 @@ use fastrand::Rng;
 use crate::check::Checker;
 use crate::control::cluster::{ProposedOperation, Proposer};
 use crate::script::grammar::ScriptCommand;
+use crate::sim::counter::Counter;
 use crate::sim::coverage::Coverage;
 use crate::sim::modes::DuringSweep;
 use crate::sim::pairs::{Forgetting, PairTracker};
@@ -220,8 +221,9 @@ impl<'a> Simulation<'a> {
         let habits =
             if options.journaled { Habits::random(&mut surroundings) } else { Habits::SCRIPTED };
         let attendance = Attendance::of(plan);
-        let mut coverage = Coverage { schedules: 1, ..Coverage::default() };
-        coverage.mode_counts_mut().runs[attendance.mode as usize] = 1;
+        let mut coverage = Coverage::default();
+        coverage[Counter::Schedules] = 1;
+        coverage.modes.runs[attendance.mode as usize] = 1;
         Self {
             plan,
             // A different sequence from the one that created the plan.
@@ -490,7 +492,7 @@ impl<'a> Simulation<'a> {
     fn drop(&mut self, index: usize) -> Checked {
         let Envelope { id, to, .. } = self.flights.remove(index);
         self.write_command(format_args!("drop {id}"));
-        self.coverage.dropped += 1;
+        self.coverage[Counter::Dropped] += 1;
         self.end_network_step(to)
     }
 
@@ -502,13 +504,13 @@ impl<'a> Simulation<'a> {
         let copies = self.copies.entry((id.sender, id.number)).or_insert(reserved);
         *copies += 1;
         self.flights.push(Envelope { id: MessageId { copy: *copies, ..id }, to, message, epoch });
-        self.coverage.duplicated += 1;
+        self.coverage[Counter::Duplicated] += 1;
         self.end_network_step(to)
     }
 
     fn wake(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("wake {id}"));
-        self.coverage.timers += 1;
+        self.coverage[Counter::Timers] += 1;
         let due = self.host(id).due().expect("the replica has a timer");
         let now = self.set_clock(id, due.max(self.now));
         self.call(id, |node| node.wake(now))?;
@@ -518,7 +520,7 @@ impl<'a> Simulation<'a> {
     fn crash(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("crash {id}"));
         self.check_copies(id)?;
-        self.coverage.crashes += 1;
+        self.coverage[Counter::Crashes] += 1;
         if self.machines[id.index()].node.is_sweeping() {
             self.count_during_sweep(DuringSweep::Crash);
         }
@@ -536,7 +538,7 @@ impl<'a> Simulation<'a> {
 
     fn restart(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("restart {id}"));
-        self.coverage.restarts += 1;
+        self.coverage[Counter::Restarts] += 1;
         self.upgrade(id);
         let now = self.set_clock(id, self.now);
         self.pairs.record_forgetting(id, Forgetting::Restart, self.sent);
@@ -550,7 +552,7 @@ impl<'a> Simulation<'a> {
             replica: id,
             peers: peers.iter().collect(),
         });
-        self.coverage.suspicions += 1;
+        self.coverage[Counter::Suspicions] += 1;
         let now = self.set_clock(id, self.now);
         self.call(id, |node| node.set_unreachable(now, peers))?;
         self.end_action(id)
@@ -558,7 +560,7 @@ impl<'a> Simulation<'a> {
 
     /// Ends a step in which the network has lost or duplicated a message to a replica.
     fn end_network_step(&mut self, to: ReplicaId) -> Checked {
-        self.coverage.steps += 1;
+        self.coverage[Counter::Steps] += 1;
         self.end_action(to)
     }
 

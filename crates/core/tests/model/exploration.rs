@@ -118,20 +118,21 @@ impl SmallCluster {
             let host = Arc::make_mut(&mut state.hosts[at.index()]);
             host.step(state.clocks[at.index()], input, &mut out);
             host.replica().expect("the replica is up").check_invariants();
-            while let Some(deviation) = host.take_deviation() {
-                self.deviations.lock().expect("no thread panics with the lock").insert(deviation);
-            }
             for output in out {
                 match output {
-                    Output::Send { to, message } | Output::SendIn { to, message, .. }
-                        if self.is_prompt(to, &message) =>
-                    {
+                    Output::Send { to, message, .. } if self.is_prompt(to, &message) => {
                         inputs.push_back((to, Input::Receive { from: at, message }));
                     }
-                    Output::Send { to, message } | Output::SendIn { to, message, .. } => {
+                    Output::Send { to, message, .. } => {
                         state.sent.insert((at, to, Arc::new(message)));
                     }
                     Output::Observe(event) => self.observe(state, *event),
+                    Output::Deviate(deviation) => {
+                        self.deviations
+                            .lock()
+                            .expect("no thread panics with the lock")
+                            .insert(deviation);
+                    }
                     Output::Reply(_) => {}
                 }
             }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::event::Reply;
 use crate::journal::JournalEntry;
 use crate::message::Envelope;
+use crate::replica::Deviation;
 use crate::step::{HeldBy, Step};
 
 /// An action of a node. The program carries the actions out in their order. `C` is the way back to a
@@ -35,4 +36,6 @@ pub enum NodeReport {
     /// The node does not send this message, because the other replicas reject it or it would only disturb them. Or
     /// the message reports an epoch that the replica may not enter yet.
     Lost(Envelope),
+    /// A rule of unattended replicas has made a difference.
+    Deviated(Deviation),
 }

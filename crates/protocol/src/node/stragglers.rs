@@ -3,7 +3,8 @@
 use crate::command::Payload;
 use crate::id::InstanceId;
 use crate::message::{Commit, Envelope, Message};
-use crate::node::{MessageGate, Node, Requester};
+use crate::node::{Action, MessageGate, Node, NodeReport, Requester};
+use crate::replica::Deviation;
 use crate::time::Time;
 
 impl<C: Requester, G: MessageGate> Node<C, G> {
@@ -11,8 +12,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// [blockers](crate::replica::Replica::blockers).
     #[doc(hidden)]
     pub fn hurry_recovery(&mut self, now: Time, id: InstanceId) {
-        if let Some(replica) = self.stepper.host.replica_mut() {
-            replica.hurry_recovery(now, id);
+        if self.stepper.host.replica_mut().is_some_and(|replica| replica.hurry_recovery(now, id)) {
+            self.actions.push_back(Action::Report(NodeReport::Deviated(Deviation::TookOver)));
         }
     }
 
@@ -35,6 +36,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         for command in proposal.iter().flat_map(|proposal| proposal.payload.commands()) {
             if self.clients.remove_abandoned(command) {
                 replica.abandon(now, command);
+                self.actions
+                    .push_back(Action::Report(NodeReport::Deviated(Deviation::ShedCommand)));
             }
         }
     }

@@ -102,5 +102,5 @@ pub(super) fn send_accept_reply(
     ballot: Ballot,
     out: &mut Vec<Output>,
 ) {
-    out.push(Output::Send { to, message: Message::AcceptReply(AcceptReply { instance, ballot }) });
+    out.push(Output::send(to, Message::AcceptReply(AcceptReply { instance, ballot })));
 }

@@ -57,7 +57,7 @@ impl<M: StateMachine> Replica<M> {
             Reason::AlreadyCommitted => self.send_decision(to, id, out),
             Reason::StaleBallot => {
                 let nack = Nack { instance: id, ballot: self.joined_ballot(id) };
-                out.push(Output::Send { to, message: Message::Nack(nack) });
+                out.push(Output::send(to, Message::Nack(nack)));
             }
             Reason::Repeated if kind == PreAccept => self.send_pre_accept_reply(to, id, out),
             Reason::Repeated if kind == Accept => send_accept_reply(to, id, ballot, out),
@@ -68,7 +68,7 @@ impl<M: StateMachine> Replica<M> {
 
     fn send_decision(&self, to: ReplicaId, id: InstanceId, out: &mut Vec<Output>) {
         let decision = self.rules.decision(id, &self.durable.instances[id]);
-        out.push(Output::Send { to, message: Message::Commit(decision.expect("it is committed")) });
+        out.push(Output::send(to, Message::Commit(decision.expect("it is committed"))));
     }
 
     /// Handles the news that a replica has joined a higher ballot than this one's.

@@ -45,7 +45,7 @@ impl<M: StateMachine> Replica<M> {
         // The last executed instance of the first row that has one.
         let last = executed.iter().next().unwrap_or(InstanceId::new(self.options.id, 0));
         let request = self.progress_report(last, true);
-        out.extend(peers.iter().map(|to| Output::Send { to, message: request.clone() }));
+        out.extend(peers.iter().map(|to| Output::send(to, request.clone())));
         self.fetches.request_progress(peers);
     }
 
@@ -77,7 +77,7 @@ impl<M: StateMachine> Replica<M> {
             if !lost && self.is_congested(row) && self.fetches.is_expected(now, row) {
                 // With an open request, an attended replica might not ask again either.
                 if !self.fetches.is_open(row) {
-                    self.deviations.note(Deviation::SkippedFetch);
+                    out.push(Output::Deviate(Deviation::SkippedFetch));
                 }
                 continue;
             }
@@ -105,7 +105,7 @@ impl<M: StateMachine> Replica<M> {
     ) {
         let first = InstanceId::new(row, self.execution.committed(row));
         let fetch = self.fetches.open(from, first, end, &self.options);
-        out.push(Output::Send { to: from, message: Message::Fetch(fetch) });
+        out.push(Output::send(from, Message::Fetch(fetch)));
     }
 
     /// Requests the next part if a decision completes the current one.
@@ -173,7 +173,7 @@ impl<M: StateMachine> Replica<M> {
                 break;
             }
             bytes += decision.payload.bytes();
-            out.push(Output::Send { to, message: Message::Commit(decision) });
+            out.push(Output::send(to, Message::Commit(decision)));
         }
     }
 }

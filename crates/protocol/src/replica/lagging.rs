@@ -70,10 +70,7 @@ impl<M: StateMachine> Replica<M> {
         let truncated = self.durable.truncated;
         let instance = truncated.first_beyond(&self.durable.executed_by[to.index()]);
         let instance = instance.expect("the receiver is lagging");
-        out.push(Output::Send {
-            to,
-            message: Message::Truncated(Truncated { instance, truncated }),
-        });
+        out.push(Output::send(to, Message::Truncated(Truncated { instance, truncated })));
     }
 
     /// Handles the report that another replica has truncated instances. If this replica has not
@@ -88,7 +85,7 @@ impl<M: StateMachine> Replica<M> {
         let Truncated { instance, truncated } = *message;
         if self.executed_prefixes().covers(&truncated) {
             // The sender does not know the progress of this replica.
-            out.push(Output::Send { to: from, message: self.progress_report(instance, false) });
+            out.push(Output::send(from, self.progress_report(instance, false)));
             return Err(Reason::NotWaiting);
         }
         if self.follows_snapshot() {

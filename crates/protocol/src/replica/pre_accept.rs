@@ -126,7 +126,7 @@ impl<M: StateMachine> Replica<M> {
         let attributes = self.durable.instances[id].attributes;
         let reply =
             PreAcceptReply { instance: id, ballot: Ballot::initial(id.replica), attributes };
-        out.push(Output::Send { to, message: Message::PreAcceptReply(reply) });
+        out.push(Output::send(to, Message::PreAcceptReply(reply)));
     }
 
     /// Handles the attributes with which an acceptor has recorded a command.

@@ -47,7 +47,7 @@ impl<M: StateMachine> Replica<M> {
             && !self.has_uncongested_majority()
             && self.recoveries.postpone(now, id, self.timeouts())
         {
-            self.deviations.note(Deviation::PostponedRecovery);
+            out.push(Output::Deviate(Deviation::PostponedRecovery));
             return;
         }
         let tries = self.recoveries.stop(id);
@@ -57,7 +57,7 @@ impl<M: StateMachine> Replica<M> {
             self.ask_for_installed(out);
             self.schedule_recovery(now, id);
         } else {
-            self.note_d6(id);
+            self.note_d6(id, out);
             self.recover_instance(now, id, out);
         }
     }
@@ -92,12 +92,12 @@ impl<M: StateMachine> Replica<M> {
         let Recover { instance: id, ballot } = *message;
         self.check_request(from, MessageKind::Recover, id, ballot)?;
 
-        self.note_d6(id);
+        self.note_d6(id, out);
         if ballot > self.joined_ballot(id) {
             self.join(now, id, ballot, out);
         }
         let reply = RecoverReply { ballot, ..recover_reply(self.instance_mut(id), id) };
-        out.push(Output::Send { to: from, message: Message::RecoverReply(Box::new(reply)) });
+        out.push(Output::send(from, Message::RecoverReply(Box::new(reply))));
         Ok(())
     }
 

@@ -7,7 +7,6 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Phase;
 use crate::quorum::{PreAcceptTally, ReplicaSet};
 use crate::replica::copy::OpenOrder;
-use crate::replica::deviations::Deviations;
 use crate::replica::requests::Requests;
 use crate::replica::state::{
     Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Stage, Truncation,
@@ -106,7 +105,6 @@ impl<M: StateMachine> Replica<M> {
             unexecuted_bytes: 0,
             unstored,
             copy: OpenOrder::default(),
-            deviations: Deviations::default(),
         }
     }
 

@@ -58,7 +58,7 @@ impl<M: StateMachine> Replica<M> {
     pub(super) fn yield_attempt(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
         let is_leading = || self.attempts.ballot(id).is_some_and(Ballot::is_initial);
         if self.options.is_unattended && is_leading() && self.mark_silent(now, id, out) {
-            self.deviations.note(Deviation::MarkedSilent);
+            out.push(Output::Deviate(Deviation::MarkedSilent));
         }
         self.attempts.end(id);
     }
@@ -145,7 +145,7 @@ mod tests {
                     replica.step(Time(2), Input::Receive { from, message }, &mut out);
                 }
                 let asked = out.iter().filter_map(|output| match output {
-                    Output::Send { to, message: Message::PreAccept(_) } => Some(to.0),
+                    Output::Send { to, message: Message::PreAccept(_), .. } => Some(to.0),
                     _ => None,
                 });
                 assert_eq!(asked.collect::<Vec<_>>(), expected, "{takeover}");

@@ -135,9 +135,7 @@ impl<M: StateMachine> Replica<M> {
     fn request_part(&mut self, now: Time, out: &mut Vec<Output>) {
         self.set_snapshot_timer(now);
         let (to, requests) = self.snapshots.request(self.executed(), &self.options);
-        out.extend(
-            requests.into_iter().map(|it| Output::Send { to, message: Message::FetchSnapshot(it) }),
-        );
+        out.extend(requests.into_iter().map(|it| Output::send(to, Message::FetchSnapshot(it))));
     }
 
     fn set_snapshot_timer(&mut self, now: Time) {

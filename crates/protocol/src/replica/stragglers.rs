@@ -6,7 +6,7 @@
 use crate::attributes::Dependencies;
 use crate::command::{Command, Outcome, StateMachine};
 use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::replica::{Deviation, Replica};
+use crate::replica::Replica;
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
@@ -50,18 +50,15 @@ impl<M: StateMachine> Replica<M> {
         used
     }
 
-    /// Makes the recovery timer of an instance due.
-    pub(crate) fn hurry_recovery(&mut self, now: Time, id: InstanceId) {
+    /// Makes the recovery timer of an instance due. Returns whether it was not due yet.
+    pub(crate) fn hurry_recovery(&mut self, now: Time, id: InstanceId) -> bool {
         self.schedule_recovery(now, id);
-        if self.recoveries.begin_by(now, id) {
-            self.deviations.note(Deviation::TookOver);
-        }
+        self.recoveries.begin_by(now, id)
     }
 
     /// Closes a request as a crash would. The replica neither answers it nor proposes it again.
     pub(crate) fn abandon(&mut self, now: Time, command: &Command) {
         let mut discarded = Vec::new();
         self.store.requests.answer(now, command, Outcome::Unknown, &mut discarded);
-        self.deviations.note(Deviation::ShedCommand);
     }
 }

@@ -70,9 +70,9 @@ impl<M: StateMachine> Replica<M> {
                 // Only a validation depends on one quorum. In the other stages, a new ballot would only end the
                 // recoveries of replicas that could finish.
                 if self.options.is_unattended && !matches!(stage, Stage::Validating(_)) {
-                    self.deviations.note(Deviation::KeptBallot);
+                    out.push(Output::Deviate(Deviation::KeptBallot));
                 } else if self.awaits_congested(id, resends) {
-                    self.deviations.note(Deviation::ProlongedValidation);
+                    out.push(Output::Deviate(Deviation::ProlongedValidation));
                 } else {
                     // A member of the quorum may have failed. A new ballot can use another quorum.
                     return self.recover_instance(now, id, out);
@@ -107,7 +107,7 @@ impl<M: StateMachine> Replica<M> {
             Stage::Validating(validation) => {
                 let request = Validate { instance, ballot, proposal: validation.proposal.clone() };
                 for to in validation.quorum.without(validation.answered).iter() {
-                    out.push(Output::Send { to, message: Message::Validate(request.clone()) });
+                    out.push(Output::send(to, Message::Validate(request.clone())));
                 }
                 self.send(unanswered.without(validation.quorum), &recover, out);
             }

@@ -91,7 +91,7 @@ impl<M: StateMachine> Replica<M> {
             && let Some(last) = self.last_decided().first_beyond(&executed)
         {
             let answer = self.progress_report(last, false);
-            out.push(Output::Send { to: from, message: answer });
+            out.push(Output::send(from, answer));
         }
         self.maybe_truncate(out);
         // A few missing decisions are normally on their way. After an interruption they may be

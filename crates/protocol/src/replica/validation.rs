@@ -56,7 +56,7 @@ impl<M: StateMachine> Replica<M> {
         let conflicts = self.find_conflicts(id, &proposal);
         self.record_proposal(id, proposal);
         let reply = ValidateReply { instance: id, ballot, conflicts };
-        out.push(Output::Send { to: from, message: Message::ValidateReply(reply) });
+        out.push(Output::send(from, Message::ValidateReply(reply)));
         Ok(())
     }
 

@@ -68,6 +68,8 @@ methods! {
     orders_scans(deps: &mut Dependencies, found: &Dependencies);
     keeps_swept_numbers() -> bool;
     keeps_forced_numbers() -> bool;
+    visits_ahead() -> bool;
+    heeds_ceilings() -> bool;
 
     decision(id: InstanceId, known: &Instance) -> Option<Commit>;
     truncates(one: &Dependencies, other: &Dependencies) -> Dependencies;

@@ -18,7 +18,7 @@ use crate::text::cell;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::counters::Counters;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::topology::table_with_answers;
+use epaxos_core::script::topology;
 use epaxos_protocol::event::{Reason, Rule};
 use epaxos_protocol::message::MessageKind;
 
@@ -103,7 +103,7 @@ pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     tables.extend([Line::default()].into_iter().chain(histograms::lines(cx)));
     lines.extend(plain(&tables).lines().map(str::to_owned));
     if cx.view.conditions.topology.is_some() {
-        lines.extend([String::new()].into_iter().chain(table_with_answers(&cx.view)));
+        lines.extend([String::new()].into_iter().chain(topology::table(&cx.view, true)));
     }
     lines
 }

@@ -14,7 +14,7 @@ use crate::pane::{Pane, Placement};
 use crate::text;
 use epaxos_core::observe::topology::{ClosedForm, Topology};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::topology::table_with_answers;
+use epaxos_core::script::topology;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::round_trips::QuorumOrder;
@@ -63,7 +63,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
         let lines = distances(topology, view).into_iter().zip(styles);
         return lines.map(|(line, style)| Line::styled(line, style)).collect();
     }
-    let lines = table_with_answers(view)
+    let lines = topology::table(view, true)
         .into_iter()
         .zip(styles)
         .map(|(line, style)| Line::styled(line, style));

@@ -7,7 +7,7 @@ use futures::FutureExt;
 use futures::future::RemoteHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::client::failover::{PATIENCE, call_any, is_complete};
+use crate::client::failover::{PATIENCE, is_complete, propose_at_any};
 use crate::client::survey::{LOOKUP_TIMEOUT, Survey};
 use crate::client::{ClientError, NamedClient};
 use crate::net::client::Answered;
@@ -163,7 +163,7 @@ impl ClusterClient {
                 return Ok(known.clone());
             }
             // Each command brings its own name.
-            let client = NamedClient::connect_with(endpoint, "", self.credentials.as_ref())?;
+            let client = NamedClient::connect(endpoint, "", self.credentials.as_ref())?;
             Ok(client.with_timeout(self.timeout).telling_deadline())
         };
         self.clients = endpoints.iter().map(connect).collect::<Result<_, ClientError>>()?;
@@ -188,7 +188,7 @@ async fn attempt(
         let usable: Vec<_> = ids.iter().map(|id| clients[*id].clone()).collect();
         let first = ids.partition_point(|id| *id < last).checked_rem(ids.len());
         let first = first.ok_or(ClientError::NoReplica(Vec::new()))?;
-        let (index, answer) = call_any(&usable, first, command).await?;
+        let (index, answer) = propose_at_any(&usable, first, command).await?;
         return Ok((ids[index], answer));
     };
     let client = clients

@@ -14,17 +14,9 @@ use crate::net::client::{Answered, CallError};
 use epaxos_protocol::command::{Command, Outcome};
 
 /// Proposes a command of a named client at `clients[first]`, and at the following replicas whenever
-/// one fails or is slow. Returns the index of the replica that has answered, and the outcome. The time
+/// one fails or is slow. Returns the index of the replica that has answered, and its answer. The time
 /// limit of the first client applies to all calls together.
 pub async fn propose_at_any(
-    clients: &[NamedClient],
-    first: usize,
-    command: &Command,
-) -> Result<(usize, Outcome), ClientError> {
-    call_any(clients, first, command).await.map(|(index, answer)| (index, answer.outcome))
-}
-
-pub(super) async fn call_any(
     clients: &[NamedClient],
     first: usize,
     command: &Command,

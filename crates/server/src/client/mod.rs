@@ -16,7 +16,6 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 pub use self::cluster::ClusterClient;
 pub use self::failover::propose_at_any;
-pub use self::survey::find_members_and_strangers;
 pub use self::survey::{Survey, SurveyAnswer, find_members};
 use crate::net::client::{Answered, CallError, Connection};
 use crate::security::credentials::Credentials;
@@ -70,18 +69,13 @@ pub struct NamedClient {
 
 impl NamedClient {
     /// Creates a client named `identity` of the replica at `endpoint`, given as `host:port`. The
-    /// client connects on first use. Call this on a runtime.
-    pub fn connect(endpoint: &str, identity: &str) -> Result<Self, ClientError> {
-        Self::connect_with(endpoint, identity, None)
-    }
-
-    /// Like [`connect`](Self::connect), with TLS if there are credentials.
-    pub fn connect_with(
+    /// client connects on first use. With credentials, it uses TLS. Call this on a runtime.
+    pub fn connect(
         endpoint: &str,
         identity: &str,
         credentials: Option<&Credentials>,
     ) -> Result<Self, ClientError> {
-        let connection = Connection::with_tls(endpoint, credentials);
+        let connection = Connection::new(endpoint, credentials);
         Ok(Self {
             connection: connection.ok_or_else(|| ClientError::Endpoint(endpoint.to_owned()))?,
             endpoint: endpoint.into(),
@@ -175,7 +169,7 @@ mod tests {
     fn failure(endpoint: &str, operation: Operation) -> String {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let proposal = async {
-            let client = NamedClient::connect(endpoint, "test").unwrap();
+            let client = NamedClient::connect(endpoint, "test", None).unwrap();
             client.with_timeout(Duration::from_millis(300)).propose(operation).await
         };
         runtime.block_on(proposal).unwrap_err().to_string()

@@ -173,12 +173,8 @@ impl Survey {
 }
 
 /// Returns the addresses of the present members. These are the `known` ones, unless a replica there knows better.
-pub async fn find_members(known: &[String], credentials: Option<&Credentials>) -> Vec<String> {
-    find_members_and_strangers(known, credentials).await.0
-}
-
-/// Like [`find_members`]. Also returns the IDs at whose addresses a [foreign](Survey::is_foreign) replica runs.
-pub async fn find_members_and_strangers(
+/// Also returns the IDs at whose addresses a [foreign](Survey::is_foreign) replica runs.
+pub async fn find_members(
     known: &[String],
     credentials: Option<&Credentials>,
 ) -> (Vec<String>, ReplicaSet) {

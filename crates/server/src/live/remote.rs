@@ -94,10 +94,7 @@ impl RemoteCluster {
 
     /// Returns a client of a replica. `None` without a valid address.
     pub(in crate::live) fn connect(&self, id: ReplicaId) -> Option<Connection> {
-        Connection::with_tls(
-            &self.sessions.address(id)?,
-            self.sessions.options.credentials.as_ref(),
-        )
+        Connection::new(&self.sessions.address(id)?, self.sessions.options.credentials.as_ref())
     }
 
     /// Returns the configuration of the cluster.

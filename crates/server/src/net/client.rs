@@ -67,7 +67,8 @@ pub struct Connection {
 
 /// The answer to a request.
 #[derive(Clone, Debug)]
-pub(crate) struct Answered {
+pub struct Answered {
+    /// The outcome of the request.
     pub outcome: Outcome,
     /// A number that would do for a new request, if the outcome is unknown and none of the calls had an effect.
     pub next_number: Option<u64>,
@@ -96,19 +97,14 @@ pub struct VerbatimAnswer {
 pub type Answers = BoxStream<'static, Result<(u64, Outcome), CallError>>;
 
 impl Connection {
-    /// Returns a connection to the replica at `address`, as `host:port`. `None` if the address is
-    /// invalid. Requires a Tokio runtime.
-    pub fn new(address: &str) -> Option<Self> {
-        Self::at_distance(address, Distance::Network)
-    }
-
-    /// Like [`new`](Self::new), for a replica at this distance.
+    /// Like [`new`](Self::new), without TLS, for a replica at this distance.
     pub fn at_distance(address: &str, distance: Distance) -> Option<Self> {
         Some(Self::from_channel(Dialer::new(address, distance)?.connect_lazy()))
     }
 
-    /// Like [`new`](Self::new), with TLS if there are credentials.
-    pub fn with_tls(address: &str, credentials: Option<&Credentials>) -> Option<Self> {
+    /// Returns a connection to the replica at `address`, as `host:port`, with TLS if there are credentials. `None`
+    /// if the address is invalid. Requires a Tokio runtime.
+    pub fn new(address: &str, credentials: Option<&Credentials>) -> Option<Self> {
         let dialer = Dialer::new(address, Distance::Network)?.with_tls(credentials, None);
         Some(Self::from_channel(dialer.connect_lazy()))
     }
@@ -242,7 +238,7 @@ pub type Updates = BoxStream<'static, Result<WatchUpdate, CallError>>;
 pub struct WatchConnection(Channel);
 
 impl WatchConnection {
-    /// Like [`Connection::with_tls`].
+    /// Like [`Connection::new`].
     pub fn new(address: &str, credentials: Option<&Credentials>) -> Option<Self> {
         let dialer = Dialer::new(address, Distance::Network)?.with_tls(credentials, None);
         Some(Self(dialer.connect_lazy()))

@@ -159,7 +159,7 @@ async fn a_batch_with_too_large_answers_is_rejected_before_execution() {
 #[tokio::test(flavor = "multi_thread")]
 async fn our_client_receives_the_answers_to_any_batch() {
     let (cluster, _channel) = with_large_values(1).await;
-    let connection = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
+    let connection = Connection::new(cluster.endpoint(ReplicaId(0)), None).unwrap();
     // The answers exceed the maximum size of one message.
     let command = |number| {
         let request = RequestId::named("ann", number);

@@ -153,7 +153,7 @@ fn long_concurrent_clients_get_their_own_answers_and_all_stores_are_equal() {
         let client = |index: usize| {
             let endpoint = endpoints[index % endpoints.len()].clone();
             async move {
-                let client = NamedClient::connect(&endpoint, &format!("c{index}")).unwrap();
+                let client = NamedClient::connect(&endpoint, &format!("c{index}"), None).unwrap();
                 let mine = format!("mine{index}");
                 for round in 0..8 {
                     let value = format!("{index}.{round}");
@@ -551,7 +551,7 @@ async fn standalone_replicas_connect_to_peers_that_start_late() {
     // R2 asks R0 first, which has not started yet.
     let (r1, r2) = (start(1), start(2));
     let at = |replica: usize| options.endpoints.as_ref().unwrap()[replica].clone();
-    let client = NamedClient::connect(&at(2), "ann").unwrap();
+    let client = NamedClient::connect(&at(2), "ann", None).unwrap();
     assert_eq!(client.propose(Operation::put("x", "1")).await, Ok(Outcome::Written));
     // When another attempt to connect to R0 fails, R2 drops the messages for R0.
     let lost = async {
@@ -563,7 +563,7 @@ async fn standalone_replicas_connect_to_peers_that_start_late() {
     let r0 = start(0);
     // R0 proposes a command that depends on a decision that it missed. For this, the other replicas
     // must be connected to it.
-    let client = NamedClient::connect(&at(0), "bob").unwrap();
+    let client = NamedClient::connect(&at(0), "bob", None).unwrap();
     assert_eq!(client.propose(Operation::put("y", "2")).await, Ok(Outcome::Written));
     // The cluster continues after R1 has stopped.
     r1.shutdown().await;

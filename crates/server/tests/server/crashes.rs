@@ -30,7 +30,8 @@ async fn write(
     for replica in ReplicaId::all(REPLICAS) {
         // Each client has its own name. This test does not repeat requests without an answer.
         let name = format!("writer-{writer}-{replica}");
-        let client = NamedClient::connect(cluster.endpoint(replica), &name).expect("an address");
+        let client =
+            NamedClient::connect(cluster.endpoint(replica), &name, None).expect("an address");
         clients.push(client.with_timeout(Duration::from_secs(2)));
     }
     for value in 1u64.. {
@@ -66,7 +67,7 @@ async fn read_until_equal(cluster: &EmbeddedCluster, key: &str) -> Outcome {
         for replica in ReplicaId::all(REPLICAS) {
             let name = format!("reader-{replica}-{key}-{attempt}");
             let client =
-                NamedClient::connect(cluster.endpoint(replica), &name).expect("an address");
+                NamedClient::connect(cluster.endpoint(replica), &name, None).expect("an address");
             values.push(client.propose(Operation::get(key)).await);
         }
         if let [Ok(first), rest @ ..] = &values[..]

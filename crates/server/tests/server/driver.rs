@@ -32,7 +32,7 @@ fn put(number: u64) -> Command {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_command_with_two_waiting_clients_counts_once() {
     let cluster = start_embedded(&ClusterOptions::embedded(3), None).unwrap();
-    let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
+    let client = Connection::new(cluster.endpoint(ReplicaId(0)), None).unwrap();
     let outcomes = client.propose_batch(&[put(1), put(2), put(1)]).await.unwrap();
     assert_eq!(outcomes, [Outcome::Written, Outcome::Written, Outcome::Written]);
     assert_eq!(cluster.stats().await[0].commands(), 2);
@@ -48,7 +48,7 @@ async fn a_command_with_two_waiting_clients_counts_once() {
 async fn concurrent_calls_share_instances() {
     let options = ClusterOptions { batch: true, ..ClusterOptions::embedded(3) };
     let cluster = start_embedded(&options, None).unwrap();
-    let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
+    let client = Connection::new(cluster.endpoint(ReplicaId(0)), None).unwrap();
     let calls = (0..400).map(|number| {
         let client = client.clone();
         tokio::spawn(async move { client.propose(&put(number)).await.unwrap() })
@@ -73,7 +73,7 @@ async fn only_a_monitor_that_has_paused_a_replica_resets_its_breakpoint() {
     };
     let (leader, other) = (ReplicaId(0), ReplicaId(2));
     set(leader, false).await;
-    let client = Connection::new(cluster.endpoint(leader)).unwrap();
+    let client = Connection::new(cluster.endpoint(leader), None).unwrap();
     let call = tokio::spawn(async move { client.propose(&put(1)).await });
     let stopped = async {
         while !is_paused(&cluster, leader).await {

@@ -18,7 +18,7 @@ use crate::support::live::start_embedded;
 async fn the_last_commits_leave_without_a_further_message() {
     let options = ClusterOptions { batch: false, ..ClusterOptions::embedded(3) };
     let cluster = start_embedded(&options, None).unwrap();
-    let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
+    let client = Connection::new(cluster.endpoint(ReplicaId(0)), None).unwrap();
     let (sender, mut status) = mpsc::unbounded_channel();
     for total in [10, 20, 30] {
         let puts = stream::iter(0..10).map(|number| (number, Operation::put("x", "1")));

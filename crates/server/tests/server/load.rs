@@ -107,7 +107,7 @@ fn only_the_commands_of_monitors_get_an_instance_each() {
 
     let endpoint = owner.view().config.endpoints[0].clone();
     tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
-        let connection = Connection::new(&endpoint).expect("an address");
+        let connection = Connection::new(&endpoint, None).expect("an address");
         let reads = futures::stream::iter((0..100).map(|number| (number, Operation::get("x"))));
         let answers = connection.propose_stream(reads).await.expect("a stream");
         assert_eq!(answers.count().await, 100);

@@ -90,12 +90,12 @@ impl Trio {
         self.replicas[at.index()].step(self.now, input, &mut out);
         for output in out {
             match output {
-                Output::Send { to, message } => {
+                Output::Send { to, message, .. } => {
                     self.queue.push((to, Input::Receive { from: at, message }));
                 }
-                Output::SendIn { .. } => unreachable!("a replica alone has no epochs"),
                 Output::Reply(reply) => self.replies.push((at, reply)),
                 Output::Observe(event) => self.events.push(*event),
+                Output::Deviate(_) => {}
             }
         }
     }
@@ -384,7 +384,7 @@ async fn a_write_repeated_too_late_fails_with_a_reason_over_grpc() {
     }
     let request = RequestId::named("alice", 7);
     let repeated = Command { request, operation: Operation::put("x", "first") };
-    let client = NamedClient::connect(cluster.endpoint(ReplicaId(1)), "other").unwrap();
+    let client = NamedClient::connect(cluster.endpoint(ReplicaId(1)), "other", None).unwrap();
     assert_eq!(client.propose_as(&repeated).await, Ok(Outcome::Unknown));
     let get = wire::GetRequest { key: "x".into(), ..Default::default() };
     assert_eq!(kv(2).await.unwrap().get(get).await.unwrap().into_inner().value, b"later");

@@ -131,7 +131,7 @@ async fn a_replica_names_the_breakpoint_that_has_paused_it() {
     let breakpoints = vec![Query::term("key=x").unwrap()];
     let breaks = set(NetworkConditions { breakpoints, ..NetworkConditions::default() });
     act(&cluster, "ann", vec![MonitorAction::Attach, breaks]).await;
-    let client = Connection::new(cluster.endpoint(R0)).unwrap();
+    let client = Connection::new(cluster.endpoint(R0), None).unwrap();
     let put = Command { request: RequestId::named("bob", 1), operation: Operation::put("x", "1") };
     let call = tokio::spawn(async move { client.propose(&put).await });
     let paused = Health::Unready("R0 is paused by a breakpoint of monitor ann".into());
@@ -165,7 +165,7 @@ async fn a_replica_that_has_stopped_by_itself_continues_when_the_monitor_leaves(
     let breaks = NetworkConditions { breakpoints, ..NetworkConditions::default() };
     let monitor = attach(&cluster, "ann").await;
     monitor.control(R0, UserOperation::SetConditions(breaks.into())).await.unwrap();
-    let client = Connection::new(cluster.endpoint(R0)).unwrap();
+    let client = Connection::new(cluster.endpoint(R0), None).unwrap();
     let put = Command { request: RequestId::named("bob", 1), operation: Operation::put("x", "1") };
     let call = tokio::spawn(async move { client.propose(&put).await });
     wait_for(&cluster, |status| status.paused_by.is_some()).await;

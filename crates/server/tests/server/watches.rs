@@ -28,7 +28,7 @@ async fn execute(cluster: &EmbeddedCluster, operations: impl IntoIterator<Item =
     let at = ReplicaId(0);
     let command = |operation| Command { request: RequestId::anonymous(at, 0), operation };
     let commands: Vec<_> = operations.into_iter().map(command).collect();
-    let connection = Connection::new(cluster.endpoint(at)).expect("an address");
+    let connection = Connection::new(cluster.endpoint(at), None).expect("an address");
     connection.propose_batch(&commands).await.expect("the replica answers");
 }
 

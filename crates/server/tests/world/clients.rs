@@ -134,7 +134,7 @@ impl History {
 }
 
 pub fn connect(host: Host) -> Connection {
-    Connection::new(&address(host)).unwrap()
+    Connection::new(&address(host), None).unwrap()
 }
 
 pub fn key(number: usize) -> String {

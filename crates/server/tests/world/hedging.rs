@@ -34,7 +34,7 @@ impl Latencies {
 }
 
 pub fn connect_all(config: &[String]) -> Vec<NamedClient> {
-    let connect = |endpoint: &String| NamedClient::connect_with(endpoint, "", None).unwrap();
+    let connect = |endpoint: &String| NamedClient::connect(endpoint, "", None).unwrap();
     config.iter().map(|endpoint| connect(endpoint).with_timeout(millis(30_000))).collect()
 }
 

@@ -31,7 +31,7 @@ pub(super) struct Attendance {
 impl Attendance {
     pub fn of(plan: &Plan) -> Self {
         let mut rng = Rng::with_seed(plan.seed ^ ATTENDANCE);
-        let is_unattended = plan.config.options.is_unattended;
+        let is_unattended = plan.unattended;
         let mode = if is_unattended {
             one_of(&mut rng, [Mode::Unattended, Mode::Unattended, Mode::Switching, Mode::Mixed])
         } else {

@@ -5,6 +5,7 @@
 
 use crate::check::Property;
 use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
+use crate::sim::counter::Counter;
 use crate::sim::simulation::machine::Machine;
 use crate::sim::simulation::{Checked, ChosenAction, LIVENESS, Simulation};
 use epaxos_protocol::epoch::{Incarnation, Member};
@@ -100,7 +101,7 @@ impl Simulation<'_> {
         if id.index() == self.machines.len() {
             self.machines.push(Machine::planned(self.plan, self.habits, &self.attendance, id));
         } else {
-            self.coverage.wipes += 1;
+            self.coverage[Counter::Wipes] += 1;
         }
         let has_disk = self.machines[id.index()].disk.is_some();
         if has_disk {
@@ -157,10 +158,11 @@ impl Simulation<'_> {
         if let ChangeEvent::Established(epoch) = event {
             let is_needed =
                 |(number, list): &(u64, _)| *number > epoch.number || *list == epoch.members;
-            if epoch.number > self.coverage.epochs {
+            if epoch.number > self.coverage[Counter::Epochs] {
                 self.changes.lists.retain(is_needed);
-                (self.coverage.epochs, self.coverage.changed) = (epoch.number, 1);
-                self.coverage.changed_with_late_disks =
+                (self.coverage[Counter::Epochs], self.coverage[Counter::Changed]) =
+                    (epoch.number, 1);
+                self.coverage[Counter::ChangedWithLateDisks] =
                     u64::from(self.machines[id.index()].disk.is_some());
             }
         }

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 
 use fastrand::Rng;
 
+use crate::sim::counter::Counter;
 use crate::sim::simulation::{Checked, LIVENESS, SETTLING_MAX, Simulation};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -45,7 +46,7 @@ impl Simulation<'_> {
     pub(super) fn lasting_phase(&mut self) -> Checked {
         let faults = LastingFaults::of(self.plan.seed, self.replica_count());
         let Some(faults) = faults.filter(|_| self.plan.changes == 0) else { return Ok(()) };
-        self.coverage.lasting += 1;
+        self.coverage[Counter::Lasting] += 1;
         for id in faults.majority.iter().filter(|id| !self.is_up(*id)).collect::<Vec<_>>() {
             self.restart(id)?;
         }
@@ -155,15 +156,18 @@ impl Simulation<'_> {
         let hosts = || faults.majority.iter().map(|id| self.host(id));
         let replicas = || hosts().filter_map(|it| it.replica().or(it.lagging()));
         let excuses = [
-            hosts().any(|it| it.report().is_some_and(|it| it.withholds)),
+            (
+                Counter::ExcusedWithholding,
+                hosts().any(|it| it.report().is_some_and(|it| it.withholds)),
+            ),
             // With a low limit, the few commands that a leader without a majority proposes again and again fill the
             // memory of its peer.
-            !replicas().all(Replica::has_room),
+            (Counter::ExcusedMemoryLimit, !replicas().all(Replica::has_room)),
             // Each may have truncated what the other one lacks, so that only a third has a snapshot for them.
-            hosts().filter(|it| it.lagging().is_some()).count() > 1,
+            (Counter::ExcusedTwoLagging, hosts().filter(|it| it.lagging().is_some()).count() > 1),
         ];
-        if let Some(excuse) = excuses.iter().position(|applies| *applies) {
-            self.coverage.excused[excuse] += 1;
+        if let Some((excuse, _)) = excuses.into_iter().find(|(_, applies)| *applies) {
+            self.coverage[excuse] += 1;
             return Ok(());
         }
         let mut sentence =
@@ -197,7 +201,7 @@ mod tests {
             plan.config.options.single_acceptor = replicas == 3;
             let run = check_random_run(&plan);
             assert_eq!(
-                (run.finding, run.coverage.lasting, run.coverage.excused),
+                (run.finding, run.coverage[Counter::Lasting], run.coverage.excused()),
                 (None, 1, [0; 3])
             );
         }
@@ -209,7 +213,10 @@ mod tests {
     fn long_a_leader_that_loses_each_instance_changes_its_quorum() {
         let mut plan = Plan::from_seed(9_052_645, Some(5));
         let run = check_random_run(&plan);
-        assert_eq!((run.finding, run.coverage.lasting, run.coverage.excused), (None, 1, [0; 3]));
+        assert_eq!(
+            (run.finding, run.coverage[Counter::Lasting], run.coverage.excused()),
+            (None, 1, [0; 3])
+        );
 
         let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
         plan.config.options.rules = Box::leak(Rules { node, ..Rules::STANDARD }.into());

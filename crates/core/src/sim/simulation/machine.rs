@@ -105,9 +105,7 @@ impl Machine {
     /// Returns the machine with which a replica begins.
     pub fn planned(plan: &Plan, habits: Habits, attendance: &Attendance, id: ReplicaId) -> Self {
         let journaled = plan.disks != DiskModel::Immediate;
-        // As in a server, the node tells its replica whether it is unattended.
-        let options =
-            Options { journaled, is_unattended: false, ..plan.config.options.of_replica(id) };
+        let options = Options { journaled, ..plan.config.options.of_replica(id) };
         let host = Restartable::new(options);
         let options = node_options(plan, habits);
         let mut machine = Self::new(host, options, plan.unwatched.contains(id));

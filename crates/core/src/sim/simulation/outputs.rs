@@ -3,6 +3,7 @@
 
 use crate::check::fact::Fact;
 use crate::observe::links::LinkId;
+use crate::sim::counter::Counter;
 use crate::sim::pairs::Forgetting;
 use crate::sim::plan::DiskModel;
 use crate::sim::simulation::disks::Disk;
@@ -35,14 +36,17 @@ impl Simulation<'_> {
         {
             self.confirm_steps(id)?;
         }
-        self.coverage.splits += u64::from(actions.iter().filter(|it| is_proposal(it)).count() > 1);
-        self.count_deviations(id);
+        self.coverage[Counter::Splits] +=
+            u64::from(actions.iter().filter(|it| is_proposal(it)).count() > 1);
         for action in actions.drain(..) {
             if was_sweeping {
                 self.count_between_slices(&action);
             }
             match action {
                 Action::Report(NodeReport::Step(step)) => self.on_step(step)?,
+                Action::Report(NodeReport::Deviated(deviation)) => {
+                    self.coverage.modes.deviations[deviation as usize] += 1;
+                }
                 Action::Report(_) => {}
                 Action::Store(entry) => self.disk(id).write(*entry),
                 Action::Send(envelope) => self.send(envelope)?,
@@ -92,7 +96,7 @@ impl Simulation<'_> {
 
     pub(super) fn confirm(&mut self, step: &Step) -> Checked {
         for fact in Fact::of(step) {
-            self.checker.record_fact(self.coverage.steps, step.replica, &fact);
+            self.checker.record_fact(self.coverage[Counter::Steps], step.replica, &fact);
             if let Fact::Changed(event) = fact {
                 self.check()?;
                 self.follow_change(step.replica, event)?;
@@ -107,7 +111,7 @@ impl Simulation<'_> {
     /// Counts and checks a step that a replica has just taken.
     fn on_step(&mut self, step: Step) -> Checked {
         let id = step.replica;
-        self.coverage.steps += 1;
+        self.coverage[Counter::Steps] += 1;
         self.check_input(id, &step.input)?;
         self.count_forgotten_keys(&step);
         step.effects.iter().try_for_each(|effect| self.inspect(id, effect))?;
@@ -118,7 +122,7 @@ impl Simulation<'_> {
         }
         // In the settling phase a violated invariant stays violated, and half of all steps occur
         // there, so fewer checks suffice.
-        if has_changed && (!self.after_faults || self.coverage.steps.is_multiple_of(8)) {
+        if has_changed && (!self.after_faults || self.coverage[Counter::Steps].is_multiple_of(8)) {
             self.check_invariants(id);
         }
         Ok(())
@@ -126,8 +130,8 @@ impl Simulation<'_> {
 
     /// Checks that the gate and the batcher pass on what they have received, and that only once.
     fn check_input(&mut self, id: ReplicaId, input: &StepInput) -> Checked {
-        self.coverage.dropped += u64::from(matches!(input, StepInput::Drop(_)));
-        self.coverage.duplicated += u64::from(matches!(input, StepInput::Duplicate(..)));
+        self.coverage[Counter::Dropped] += u64::from(matches!(input, StepInput::Drop(_)));
+        self.coverage[Counter::Duplicated] += u64::from(matches!(input, StepInput::Duplicate(..)));
         let at_gate = &mut self.machines[id.index()].at_gate;
         let sentence = match input {
             StepInput::Deliver(message) | StepInput::Drop(message) => {
@@ -175,7 +179,7 @@ impl Simulation<'_> {
         match effect {
             Effect::Send(Envelope { message, .. }) => {
                 self.sent[id.index()] += 1;
-                self.coverage.fetches += u64::from(matches!(message, Message::Fetch(_)));
+                self.coverage[Counter::Fetches] += u64::from(matches!(message, Message::Fetch(_)));
                 if !self.is_durable(id, message) {
                     let sentence = format!("{id} sends {message} without storing it");
                     return Err(self.finding(DURABILITY, sentence));

@@ -71,14 +71,7 @@ impl Simulation<'_> {
     }
 
     pub(super) fn count_during_sweep(&mut self, what: DuringSweep) {
-        self.coverage.mode_counts_mut().during_sweeps[what as usize] += 1;
-    }
-
-    /// Counts the rules that have made a difference in the last call of a node.
-    pub(super) fn count_deviations(&mut self, id: ReplicaId) {
-        while let Some(deviation) = self.machines[id.index()].node.take_deviation() {
-            self.coverage.mode_counts_mut().deviations[deviation as usize] += 1;
-        }
+        self.coverage.modes.during_sweeps[what as usize] += 1;
     }
 
     /// Counts what a replica has done in a call that began while its sweep had work left.

@@ -1,6 +1,7 @@
 //! The settling phase of a run: the faults have ended, and the cluster must finish all work.
 
 use crate::observe::network::NetworkConditions;
+use crate::sim::counter::Counter;
 use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, STEADY_LOAD, Simulation};
 use crate::sim::steady::check_steady_load;
 use epaxos_protocol::attributes::Dependencies;
@@ -71,7 +72,7 @@ impl Simulation<'_> {
         match settled {
             Err(finding) if finding.property == LIVENESS && !self.has_quorum() => {}
             Err(finding) if finding.property == LIVENESS && self.is_full_of_withheld() => {
-                self.coverage.excused[1] += 1;
+                self.coverage[Counter::ExcusedMemoryLimit] += 1;
             }
             settled => settled?,
         }
@@ -83,12 +84,12 @@ impl Simulation<'_> {
             }
         }
         self.checker.finish();
-        self.coverage.undecided += self.checker.undecided().len() as u64;
+        self.coverage[Counter::Undecided] += self.checker.undecided().len() as u64;
         self.check()?;
         if !self.plan.steady_load {
             return Ok(());
         }
-        self.coverage.steady_loads += 1;
+        self.coverage[Counter::SteadyLoads] += 1;
         check_steady_load(&self.plan.config.options, self.plan.seed)
             .map_err(|sentence| self.finding(STEADY_LOAD, sentence))
     }
@@ -301,8 +302,8 @@ mod tests {
         }
         run.crash(leader).unwrap();
         run.settling_phase().unwrap();
-        assert_eq!(run.coverage.lasting, 0);
-        run.coverage.excused
+        assert_eq!(run.coverage[Counter::Lasting], 0);
+        run.coverage.excused()
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::observe::links::Delay;
 use crate::observe::network::NetworkConditions;
+use crate::sim::counter::Counter;
 use crate::sim::pairs::Forgetting;
 use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::machine::node_options;
@@ -51,7 +52,7 @@ impl Simulation<'_> {
             let now = self.set_clock(id, self.now);
             self.points_out = true;
             self.call(id, |node| node.point_out_withheld(now))?;
-            self.coverage.pointed_out += u64::from(!std::mem::take(&mut self.points_out));
+            self.coverage[Counter::PointedOut] += u64::from(!std::mem::take(&mut self.points_out));
             self.advance(id)?;
         }
         Ok(())
@@ -104,7 +105,7 @@ impl Simulation<'_> {
         if last_led(self.host(id)) < before {
             self.pairs.record_forgetting(id, Forgetting::Reserved, self.sent);
         }
-        self.coverage.steps += 1;
+        self.coverage[Counter::Steps] += 1;
         self.confirm(&crash)
     }
 

@@ -160,9 +160,9 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Notes if an attended replica would withhold from a recovery in which this one takes part.
-    pub(in crate::replica) fn note_d6(&mut self, id: InstanceId) {
+    pub(in crate::replica) fn note_d6(&self, id: InstanceId, out: &mut Vec<Output>) {
         if self.durable.membership.is_none() && self.holds_from_before_gap(id) {
-            self.deviations.note(Deviation::FollowedD6);
+            out.push(Output::Deviate(Deviation::FollowedD6));
         }
     }
 

@@ -30,7 +30,7 @@ impl<M: StateMachine> Replica<M> {
             if self.executed() < least {
                 // The other replica will send decisions, from the last report on. That report may be
                 // thousands of instances old.
-                out.push(Output::Send { to: from, message: self.progress_report(instance, false) });
+                out.push(Output::send(from, self.progress_report(instance, false)));
                 return Err(Reason::OtherSnapshot);
             }
             self.take_snapshot();
@@ -42,7 +42,7 @@ impl<M: StateMachine> Replica<M> {
         let wanted = usize::try_from(wanted).ok().filter(|_| self.drafts_snapshots());
         self.read_parts(wanted.unwrap_or(usize::MAX));
         let part = Box::new(self.snapshots.part_for(from, message));
-        out.push(Output::Send { to: from, message: Message::SnapshotPart(part) });
+        out.push(Output::send(from, Message::SnapshotPart(part)));
         Ok(())
     }
 

@@ -103,10 +103,10 @@ impl Network {
         assert!(stored.store == replica.clone().into_store(), "the journal rebuilds its store");
         for output in out {
             match output {
-                Output::Send { to, message } => self.queue.push_back((at, to, message)),
-                Output::SendIn { .. } => unreachable!("the members do not change"),
+                Output::Send { to, message, .. } => self.queue.push_back((at, to, message)),
                 Output::Reply(reply) => self.replies.push(reply),
                 Output::Observe(event) => self.events.push(*event),
+                Output::Deviate(_) => {}
             }
         }
     }
@@ -292,7 +292,7 @@ fn a_replica_with_a_snapshot_does_not_hide_a_conflict() {
         replica.step(now, Input::Receive { from: ReplicaId(from), message }, &mut out);
         replica.check_invariants();
         let sent = out.into_iter().filter_map(|output| match output {
-            Output::Send { to, message } => Some((to, message.kind())),
+            Output::Send { to, message, .. } => Some((to, message.kind())),
             _ => None,
         });
         sent.collect::<Vec<_>>()

@@ -26,6 +26,7 @@ impl Driver {
                 subscribers.report(&ClusterEvent::Held(envelope, why));
             }
             NodeReport::Lost(envelope) => self.lose(&envelope),
+            NodeReport::Deviated(_) => {}
         }
     }
 

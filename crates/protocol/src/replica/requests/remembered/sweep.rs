@@ -27,6 +27,8 @@ pub(super) struct OpenSweep {
     /// The generation that a compaction has named. `None` for any other sweep.
     generation: Option<u64>,
     keeps_numbers: bool,
+    visits_ahead: bool,
+    heeds_ceilings: bool,
     thresholds: Thresholds,
     /// Where the unvisited records begin. `None` if there are none.
     cursor: Option<Bound<Key>>,
@@ -46,8 +48,7 @@ impl OpenSweep {
     }
 
     fn may_add(&self, client: &str, number: u64) -> bool {
-        self.thresholds.slice_rules().heeds_ceilings
-            && self.ceilings.covers(client, number, &self.thresholds)
+        self.heeds_ceilings && self.ceilings.covers(client, number, &self.thresholds)
     }
 
     /// Returns whether a number is known to become a swept one.
@@ -95,6 +96,8 @@ impl RequestOutcomes {
             Box::new(OpenSweep {
                 generation,
                 keeps_numbers,
+                visits_ahead: rules.visits_ahead(),
+                heeds_ceilings: rules.heeds_ceilings(),
                 thresholds: *thresholds,
                 cursor: Some(Bound::Unbounded),
                 visited: BTreeSet::new(),
@@ -141,10 +144,7 @@ impl RequestOutcomes {
                 Some(Bound::Excluded(last)) => key > last,
                 cursor => cursor.is_some(),
             };
-            if is_ahead
-                && open.thresholds.slice_rules().visits_ahead
-                && open.visited.insert(key.clone())
-            {
+            if is_ahead && open.visits_ahead && open.visited.insert(key.clone()) {
                 self.visit(&mut open, key, has_value);
             }
         }
