@@ -9,6 +9,7 @@ use crate::cli::resources;
 use crate::config::Config;
 use crate::grade::StartCommand;
 use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
+use crate::grade::rules::Scope;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::context::ShownCluster;
 use epaxos_server::live::cluster::{LiveCluster, own_name};
@@ -33,7 +34,7 @@ pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
             logs: arguments.logs.clone(),
             quiet: arguments.idle_timeout,
         };
-        let cluster = ExternalCluster::start_for_monitor(&options, config, &notify)
+        let cluster = ExternalCluster::start(&options, config, Scope::Monitor, &notify)
             .map_err(anyhow::Error::msg)?;
         return monitor.show_external(cluster);
     }

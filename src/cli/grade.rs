@@ -59,9 +59,9 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
             }
         });
         let (marks, cluster) = result.map_err(|error| anyhow!("{name}: {error}"))?;
-        failed += usize::from(!marks.report.is_passed());
+        failed += usize::from(!marks.is_passed());
         printed = printed.and_then(|()| print(&report.rest(&marks)));
-        if arguments.watch && !marks.report.is_passed() {
+        if arguments.watch && !marks.is_passed() {
             cluster.map_or(Ok(()), |cluster| failure::watch(&arguments.screen, &marks, cluster))?;
             return Err(anyhow!("{name} failed"));
         }
@@ -143,7 +143,7 @@ impl GrowingReport<'_> {
         if self.arguments.json {
             return format!("{}\n", marks.to_json(self.name));
         }
-        let steps = if self.arguments.trace { &marks.report.trace[..] } else { &[] };
+        let steps = if self.arguments.trace { &marks.trace[..] } else { &[] };
         let trace = steps.iter().flat_map(|(heading, lines)| {
             let lines = lines.iter().map(|line| format!("    {line}\n"));
             std::iter::once(format!("  {heading}\n")).chain(lines)
@@ -152,9 +152,9 @@ impl GrowingReport<'_> {
     }
 
     fn new_entries(&mut self, marks: &Marks) -> String {
-        let printed = self.entries.replace(marks.report.judged.len());
-        let title = printed.is_none().then(|| format!("{}: {}\n", self.name, marks.report.title));
-        let new = &marks.report.judged[printed.unwrap_or_default()..];
+        let printed = self.entries.replace(marks.judged.len());
+        let title = printed.is_none().then(|| format!("{}: {}\n", self.name, marks.title));
+        let new = &marks.judged[printed.unwrap_or_default()..];
         title.into_iter().chain(new.iter().map(|judged| marks.entry(judged))).collect()
     }
 }

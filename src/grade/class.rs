@@ -11,62 +11,15 @@ use std::thread;
 use std::time::Duration;
 
 use crate::grade::marks::Marks;
-use crate::grade::report::GradeReport;
 use crate::grade::scenario::Scenario;
 use crate::grade::setup::Setup;
 use crate::grade::submission::{Submission, folder_names};
-use crate::inbox::Notes;
-use epaxos_core::lesson::Lesson;
 use epaxos_protocol::host::panic_message;
 
-/// The submissions, and the lessons that grade them.
-#[derive(Clone, Debug)]
-pub struct Class {
-    /// The submissions, with distinct names.
-    pub submissions: Vec<Submission>,
-    /// The scenarios, with distinct names.
-    pub scenarios: Vec<(String, Lesson)>,
-    /// The folder for the output of all replicas. `None` discards the output.
-    pub logs: Option<PathBuf>,
-    /// The time without messages after which a cluster counts as at rest.
-    pub quiet: Duration,
-}
-
-/// The result of a submission in a scenario. `Err` has the reason why the scenario did not start.
-pub type ScenarioResult = Result<GradeReport, String>;
-
-/// A scenario that a submission has finished.
-#[derive(Clone, Debug)]
-pub struct FinishedScenario {
-    /// The index of the submission.
-    pub submission: usize,
-    /// The index of the scenario.
-    pub scenario: usize,
-    /// The result.
-    pub result: ScenarioResult,
-}
-
-impl Class {
-    /// Runs every submission through every scenario, in `jobs` threads. Passes each result to
-    /// `finish`.
-    pub fn grade(
-        self: &Arc<Self>,
-        jobs: usize,
-        finish: impl Fn(FinishedScenario) + Clone + Send + 'static,
-    ) -> io::Result<()> {
-        Arc::new(Course::of(self)).grade(jobs, move |Marked { submission, scenario, result }| {
-            let result = result.map(|marks| marks.report);
-            finish(FinishedScenario { submission, scenario, result });
-        })
-    }
-}
-
-/// A [`Class`] whose scenarios may be suites.
+/// The submissions, and the scenarios that grade them.
 #[derive(Debug)]
-pub(crate) struct Course {
+pub(crate) struct Class {
     pub submissions: Vec<Submission>,
-    /// For each submission, the notes on its files.
-    pub notes: Vec<Notes>,
     /// A sentence about each file that belongs to no submission.
     pub unread: Vec<String>,
     /// Whether one of these files has several submissions.
@@ -81,38 +34,21 @@ pub(crate) struct Course {
     pub notify: fn(&str),
 }
 
-/// A [`FinishedScenario`] with its points and its evidence.
+/// A scenario that a submission has finished, by their indexes.
 #[derive(Debug)]
-pub(crate) struct Marked {
+pub(crate) struct FinishedScenario {
     pub submission: usize,
     pub scenario: usize,
+    /// `Err` has the reason why the scenario did not start.
     pub result: Result<Marks, String>,
 }
 
-impl Course {
-    pub(super) fn of(class: &Class) -> Self {
-        let Class { submissions, scenarios, logs, quiet } = class.clone();
-        let scenarios = scenarios.into_iter().map(|(name, own)| (name, Scenario::of_lesson(own)));
-        Self {
-            notes: vec![Notes::default(); submissions.len()],
-            unread: Vec::new(),
-            lacks_students: false,
-            submissions,
-            scenarios: scenarios.collect(),
-            logs,
-            quiet,
-            seed: 0,
-            repeat: NonZero::<usize>::MIN,
-            rerun_options: Vec::new(),
-            notify: |_| (),
-        }
-    }
-
-    /// Like [`Class::grade`].
+impl Class {
+    /// Runs every submission through every scenario, in `jobs` threads. Passes each result to `finish`.
     pub fn grade(
         self: &Arc<Self>,
         jobs: usize,
-        finish: impl Fn(Marked) + Clone + Send + 'static,
+        finish: impl Fn(FinishedScenario) + Clone + Send + 'static,
     ) -> io::Result<()> {
         let next = Arc::new(AtomicUsize::new(0));
         let all = self.submissions.len() * self.scenarios.len();
@@ -127,7 +63,7 @@ impl Course {
                     let scenarios = class.scenarios.len();
                     let (submission, scenario) = (index / scenarios, index % scenarios);
                     let result = class.result(submission, scenario);
-                    finish(Marked { submission, scenario, result });
+                    finish(FinishedScenario { submission, scenario, result });
                 }
             })?;
         }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use serde_json::{Value, json};
 
-use crate::grade::class::{Class, Course, FinishedScenario, Marked};
+use crate::grade::class::{Class, FinishedScenario};
 use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
 use crate::grade::marks::Marks;
 use crate::inbox::Notes;
@@ -19,37 +19,23 @@ use epaxos_core::observe::count::counted;
 /// The results of a class so far.
 #[derive(Clone, Debug)]
 pub struct Gradebook {
-    class: Arc<Course>,
+    class: Arc<Class>,
     /// For each submission, its result in each scenario; `None` if it has not finished.
     results: Vec<Vec<Option<Result<Marks, String>>>>,
 }
 
 impl Gradebook {
     /// Creates a gradebook without results.
-    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
-    pub fn new(class: Arc<Class>) -> Self {
-        Self::of_course(Arc::new(Course::of(&class)))
-    }
-
-    /// Like [`new`](Self::new).
-    pub(crate) fn of_course(class: Arc<Course>) -> Self {
+    pub(crate) fn new(class: Arc<Class>) -> Self {
         let results = vec![vec![None; class.scenarios.len()]; class.submissions.len()];
         Self { class, results }
     }
 
     /// Records a result. Returns whether it was the last one of its submission.
-    pub fn record(&mut self, finished: FinishedScenario) -> bool {
-        let FinishedScenario { submission, scenario, result } = finished;
-        let maximum = self.class.scenarios[scenario].1.maximum();
-        let result = result.map(|report| Marks::of_lesson(report, maximum));
-        self.record_marks(Marked { submission, scenario, result })
-    }
-
-    /// Like [`record`](Self::record).
-    pub(crate) fn record_marks(&mut self, mut finished: Marked) -> bool {
+    pub(crate) fn record(&mut self, mut finished: FinishedScenario) -> bool {
         // No output of a class has the trace, which is large.
         if let Ok(marks) = &mut finished.result {
-            marks.report.trace = Vec::new();
+            marks.trace = Vec::new();
         }
         let own = &mut self.results[finished.submission];
         own[finished.scenario] = Some(finished.result);
@@ -115,7 +101,7 @@ impl Gradebook {
     /// Returns the notes on the files of a submission. A test that has not reached its situation is a doubt too,
     /// since it keeps its point.
     fn notes(&self, submission: usize) -> Notes {
-        let mut notes = self.class.notes[submission].clone();
+        let mut notes = self.class.submissions[submission].notes.clone();
         for (name, marks) in self.named_marks(submission) {
             notes.doubts.extend(marks.unreached().map(|test| format!("{name}: not seen: {test}")));
         }
@@ -157,7 +143,8 @@ impl Gradebook {
                 scenario.maximum()
             )
         });
-        let notes = self.class.notes[submission].all().map(|note| format!("  {note}\n"));
+        let notes =
+            self.class.submissions[submission].notes.all().map(|note| format!("  {note}\n"));
         std::iter::once(total).chain(notes).chain(parts).collect()
     }
 
@@ -167,7 +154,7 @@ impl Gradebook {
     }
 
     fn sheet(&self) -> MarkSheet {
-        let Course { submissions, scenarios, .. } = &*self.class;
+        let Class { submissions, scenarios, .. } = &*self.class;
         let rows = submissions.iter().enumerate().map(|(index, submission)| SheetRow {
             name: submission.name.clone(),
             points: (0..scenarios.len()).map(|own| Some(self.marks(index, own)?.points)).collect(),
@@ -229,7 +216,7 @@ impl Gradebook {
                     "submission": submission.name,
                     "points": self.points(index, own),
                     "maximum": scenario.maximum(),
-                    "notes": self.class.notes[index].all().collect::<Vec<_>>(),
+                    "notes": self.class.submissions[index].notes.all().collect::<Vec<_>>(),
                 });
                 let report = match &self.results[index][own] {
                     Some(Ok(marks)) => marks.to_json(name),
@@ -258,7 +245,7 @@ impl fmt::Display for Gradebook {
 }
 
 fn is_passed(result: Option<&Result<Marks, String>>) -> bool {
-    matches!(result, Some(Ok(marks)) if marks.report.is_passed())
+    matches!(result, Some(Ok(marks)) if marks.is_passed())
 }
 
 const UNFINISHED: &str = "grade ended before the scenario did";

@@ -6,9 +6,9 @@ use crate::grade::evidence::Evidence;
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::finding::Finding;
 use crate::grade::marks::Marks;
+use crate::grade::marks::{ExpectationVerdict, JudgedExpectation};
 use crate::grade::outside_view::{OutsideView, expectations};
 use crate::grade::processes::Notify;
-use crate::grade::report::{ExpectationVerdict, GradeReport, JudgedExpectation};
 use crate::grade::rules::Scope;
 use crate::grade::saved_failure::SavedFailure;
 use crate::grade::setup::Setup;
@@ -28,7 +28,7 @@ pub(super) fn run(
     let (options, _ports) = setup.cluster(lesson.config.replicas())?;
     let endpoints = options.endpoints.iter().map(ToString::to_string).collect();
     let config = ClusterConfig { endpoints, ..lesson.config.clone() };
-    let mut cluster = ExternalCluster::start_for(&options, config, Scope::Lesson, notify)?;
+    let mut cluster = ExternalCluster::start(&options, config, Scope::Lesson, notify)?;
     let mut marks = play(lesson, view, &mut cluster, setup.stops_at_failure);
     let Some(reason) = marks.reason() else { return Ok((marks, None)) };
     if setup.start.is_some()
@@ -47,7 +47,7 @@ fn play(
     cluster: &mut ExternalCluster,
     stops_at_failure: bool,
 ) -> Marks {
-    let mut report = GradeReport { title: lesson.title.clone(), ..GradeReport::default() };
+    let mut report = Marks { title: lesson.title.clone(), ..Marks::default() };
     let mut session = Session::default();
     let mut evidence = None;
     for (index, step) in lesson.steps.iter().enumerate() {
@@ -89,7 +89,9 @@ fn play(
     let first = findings.first().or(stopped.as_ref());
     let evidence = evidence.or_else(|| first.map(|finding| Evidence::of(finding, cluster, 0)));
     report.violations = findings.into_iter().map(|finding| finding.sentence).collect();
-    Marks { evidence: Vec::from_iter(evidence), ..Marks::of_lesson(report, lesson.points) }
+    // A lesson has all its points or none.
+    let points = if report.is_passed() { lesson.points } else { 0 };
+    Marks { evidence: Vec::from_iter(evidence), points, ..report }
 }
 
 /// Returns the replicas or the instances that the author of a lesson names in an expectation.

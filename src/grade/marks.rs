@@ -3,16 +3,45 @@
 use std::fmt;
 use std::path::Path;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::grade::evidence::Evidence;
-use crate::grade::report::{ExpectationVerdict, GradeReport, JudgedExpectation};
 
-/// A report, and what belongs to it.
+/// The result of an expectation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ExpectationVerdict {
+    /// The expectation held.
+    Held,
+    /// The expectation did not hold, for this reason.
+    NotHeld(String),
+    /// The expectation concerns state that is not visible from outside.
+    NotSeen,
+}
+
+/// An expectation with its result.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct JudgedExpectation {
+    /// The line in the scenario, from 1.
+    pub line: usize,
+    /// The text of the expectation.
+    pub expected: String,
+    /// The result.
+    pub verdict: ExpectationVerdict,
+}
+
+/// The result of one scenario.
 #[derive(Clone, Debug, Default)]
 pub struct Marks {
-    /// The report. In that of a suite, each test is an expectation, with its number as the line.
-    pub report: GradeReport,
+    /// The title of the scenario.
+    pub title: String,
+    /// The checked expectations, in order. In a suite, each test is one, with its number as the line.
+    pub judged: Vec<JudgedExpectation>,
+    /// The trace of each step, with the heading of the step.
+    pub trace: Vec<(String, Vec<String>)>,
+    /// The violated invariants, as the checkers describe them.
+    pub violations: Vec<String>,
+    /// The line of the command that failed, and the error. The scenario stopped there.
+    pub stopped: Option<(usize, String)>,
     /// Whether the scenario is a suite.
     pub is_suite: bool,
     /// The points.
@@ -22,10 +51,83 @@ pub struct Marks {
 }
 
 impl Marks {
-    /// Returns the marks for a lesson, which has all its points or none.
-    pub fn of_lesson(report: GradeReport, maximum: u32) -> Self {
-        let points = if report.is_passed() { maximum } else { 0 };
-        Self { report, points, ..Self::default() }
+    /// Returns how many expectations held, did not hold, and were not visible.
+    pub fn counts(&self) -> (usize, usize, usize) {
+        let count = |is: fn(&ExpectationVerdict) -> bool| {
+            self.judged.iter().filter(|judged| is(&judged.verdict)).count()
+        };
+        (
+            count(|verdict| *verdict == ExpectationVerdict::Held),
+            count(|verdict| matches!(verdict, ExpectationVerdict::NotHeld(_))),
+            count(|verdict| *verdict == ExpectationVerdict::NotSeen),
+        )
+    }
+
+    /// Returns whether the replicas passed the scenario.
+    pub fn is_passed(&self) -> bool {
+        self.counts().1 == 0 && self.violations.is_empty() && self.stopped.is_none()
+    }
+
+    /// Returns why the replicas failed the scenario, in one line: the first expectation that did not hold, the error
+    /// that stopped the scenario, and the first violation.
+    pub fn reason(&self) -> Option<String> {
+        let unit = self.unit();
+        let not_held = self.judged.iter().find_map(|judged| match &judged.verdict {
+            ExpectationVerdict::NotHeld(reason) => {
+                Some(format!("{unit} {}: {}: {reason}", judged.line, judged.expected))
+            }
+            _ => None,
+        });
+        let stopped = self.stopped.as_ref().map(|(line, reason)| format!("line {line}: {reason}"));
+        let violation = self.violations.first().cloned();
+        let reasons: Vec<_> = [not_held, stopped, violation].into_iter().flatten().collect();
+        (!reasons.is_empty()).then(|| reasons.join("; "))
+    }
+
+    /// Returns the report on the scenario `name` as JSON.
+    pub fn to_json(&self, name: &str) -> Value {
+        let judged = self.judged.iter().map(|JudgedExpectation { line, expected, verdict }| {
+            let (verdict, reason) = match verdict {
+                ExpectationVerdict::Held => ("held", None),
+                ExpectationVerdict::NotHeld(reason) => ("not held", Some(reason)),
+                ExpectationVerdict::NotSeen => ("not seen", None),
+            };
+            json!({"line": line, "expected": expected, "verdict": verdict, "reason": reason})
+        });
+        let stopped = self.stopped.as_ref();
+        json!({
+            "scenario": name,
+            "title": self.title,
+            "passed": self.is_passed(),
+            "expectations": judged.collect::<Vec<_>>(),
+            "violations": self.violations,
+            "stopped": stopped.map(|(line, reason)| json!({"line": line, "reason": reason})),
+            "evidence": self.evidence.iter().map(Evidence::to_json).collect::<Vec<_>>(),
+        })
+    }
+
+    /// Writes the violations, and the error that stopped the scenario.
+    fn write_violations(&self, f: &mut dyn fmt::Write) -> fmt::Result {
+        for violation in &self.violations {
+            writeln!(f, "  VIOLATED  {violation}")?;
+        }
+        if let Some((line, reason)) = &self.stopped {
+            writeln!(f, "  STOPPED   line {line}: {reason}")?;
+        }
+        Ok(())
+    }
+
+    /// Writes the last line.
+    fn write_summary(&self, f: &mut dyn fmt::Write) -> fmt::Result {
+        let (held, not_held, not_seen) = self.counts();
+        write!(f, "  {held} held, {not_held} not held")?;
+        if not_seen > 0 {
+            write!(f, ", {not_seen} not seen")?;
+        }
+        if !self.violations.is_empty() {
+            write!(f, "; invariants violated")?;
+        }
+        f.write_str(if self.is_passed() { ": passed" } else { ": failed" })
     }
 
     /// Names the saved runs as seen from a folder that contains them.
@@ -36,21 +138,9 @@ impl Marks {
         self
     }
 
-    /// Returns why the replicas failed, in one line.
-    pub fn reason(&self) -> Option<String> {
-        self.report.reason_by(self.unit())
-    }
-
-    /// Returns the marks for the scenario `name` as JSON.
-    pub fn to_json(&self, name: &str) -> Value {
-        let mut json = self.report.to_json(name);
-        json["evidence"] = self.evidence.iter().map(Evidence::to_json).collect();
-        json
-    }
-
     /// Returns the tests of a suite that have not reached their situation.
     pub fn unreached(&self) -> impl Iterator<Item = &str> {
-        let tests = if self.is_suite { &self.report.judged[..] } else { &[] };
+        let tests = if self.is_suite { &self.judged[..] } else { &[] };
         let unreached = tests.iter().filter(|test| test.verdict == ExpectationVerdict::NotSeen);
         unreached.map(|test| test.expected.as_str())
     }
@@ -78,9 +168,9 @@ impl Marks {
     }
 
     fn write_ending(&self, f: &mut dyn fmt::Write) -> fmt::Result {
-        self.report.write_violations(f)?;
+        self.write_violations(f)?;
         self.write_evidence(f, 0)?;
-        self.report.write_summary(f)
+        self.write_summary(f)
     }
 
     fn write_evidence(&self, f: &mut dyn fmt::Write, line: usize) -> fmt::Result {
@@ -93,9 +183,24 @@ impl Marks {
     }
 }
 
+impl JudgedExpectation {
+    /// Writes the verdict. `unit` is the word for the number of the expectation.
+    fn write(&self, f: &mut dyn fmt::Write, unit: &str) -> fmt::Result {
+        let Self { line, expected, verdict } = self;
+        match verdict {
+            ExpectationVerdict::Held => writeln!(f, "  held      {unit} {line}: {expected}"),
+            ExpectationVerdict::NotHeld(reason) => {
+                let reason = reason.replace('\n', "\n          ");
+                writeln!(f, "  NOT HELD  {unit} {line}: {expected}\n            {reason}")
+            }
+            ExpectationVerdict::NotSeen => writeln!(f, "  not seen  {unit} {line}: {expected}"),
+        }
+    }
+}
+
 impl fmt::Display for Marks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.report.judged.iter().try_for_each(|judged| self.write_entry(f, judged))?;
+        self.judged.iter().try_for_each(|judged| self.write_entry(f, judged))?;
         self.write_ending(f)
     }
 }

@@ -8,7 +8,7 @@
 //! starts and kills the replicas.
 //!
 //! A `scenario` is one of the built-in `suites`, or a `lesson`, of which `outside_view` says what can
-//! be seen. Its result is a `report`. `marks` adds the points, and for each `finding` the `evidence`
+//! be seen. Its result is the `marks`, with for each `finding` the `evidence`
 //! and a `saved_failure`.
 //!
 //! A [`class`] runs every [`submission`] through the same scenarios, and a [`gradebook`] contains the
@@ -26,8 +26,7 @@ pub(crate) mod marks;
 mod outside_view;
 mod processes;
 mod proxies;
-mod report;
-mod rules;
+pub(crate) mod rules;
 pub(crate) mod saved_failure;
 pub(crate) mod scenario;
 mod setup;
@@ -37,5 +36,4 @@ pub(crate) mod suites;
 pub mod supervisor;
 
 pub use crate::grade::processes::{StartCommand, kill_all};
-pub use crate::grade::report::{ExpectationVerdict, GradeReport, JudgedExpectation};
 pub(crate) use crate::grade::setup::Setup;

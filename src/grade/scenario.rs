@@ -74,7 +74,7 @@ impl Scenario {
             Self::Lesson(lesson, view) => {
                 for _ in 1..setup.repeat.get() {
                     let (marks, cluster) = lesson::run(lesson, view, setup, notify)?;
-                    if !marks.report.is_passed() {
+                    if !marks.is_passed() {
                         return Ok((marks, cluster));
                     }
                 }

@@ -14,17 +14,19 @@ use crate::grade::processes::StartCommand;
 use crate::inbox::{Inbox, MAY_BE_CLASS, Notes, Room, printable};
 
 /// The replica of one author.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Submission {
     /// The name in the gradebook.
     pub name: String,
     /// The command that starts a replica, or the reason why there is none.
     pub start: Result<StartCommand, String>,
+    /// The notes on its files.
+    pub(crate) notes: Notes,
 }
 
 /// The labs of a class.
 pub(crate) struct Submissions {
-    pub rows: Vec<(Submission, Notes)>,
+    pub rows: Vec<Submission>,
     /// A sentence about each file that belongs to no row.
     pub unread: Vec<String>,
     /// Whether one of these files has several labs.
@@ -51,7 +53,7 @@ impl Submissions {
             if may_be_class && labs > 1 {
                 notes.doubts.push(MAY_BE_CLASS.to_owned());
             }
-            rows.push((Submission { name, start }, notes));
+            rows.push(Submission { name, start, notes });
         }
         Self { rows, unread, lacks_students }
     }

@@ -18,8 +18,8 @@ mod trial;
 use crate::grade::evidence::Evidence;
 use crate::grade::external_cluster::{Dialling, ExternalCluster};
 use crate::grade::marks::Marks;
+use crate::grade::marks::{ExpectationVerdict, JudgedExpectation};
 use crate::grade::processes::Notify;
-use crate::grade::report::{ExpectationVerdict, JudgedExpectation};
 use crate::grade::rules::Scope;
 use crate::grade::saved_failure::SavedFailure;
 use crate::grade::setup::Setup;
@@ -69,7 +69,7 @@ impl Suite {
         tested: &mut dyn FnMut(&Marks),
     ) -> Result<(Marks, Option<ExternalCluster>), String> {
         let mut marks = Marks { is_suite: true, ..Marks::default() };
-        self.title.clone_into(&mut marks.report.title);
+        self.title.clone_into(&mut marks.title);
         let mut dialling = Dialling::AtStart;
         let is_chosen = |number| setup.test.is_none_or(|only| only.get() == number);
         for (number, test) in (1..).zip(self.tests).filter(|(number, _)| is_chosen(*number)) {
@@ -82,11 +82,11 @@ impl Suite {
             let cluster = match self.worst_run(test, &setup, dialling, notify) {
                 Ok((mut trial, result)) => {
                     dialling = trial.dialling;
-                    marks.report.trace.push((judged.expected.clone(), trial.cluster.take_trace()));
+                    marks.trace.push((judged.expected.clone(), trial.cluster.take_trace()));
                     marks.evidence.extend(self.judge(test, &trial, result, &mut judged));
                     Some(trial.cluster)
                 }
-                Err(reason) if marks.report.judged.is_empty() => return Err(reason),
+                Err(reason) if marks.judged.is_empty() => return Err(reason),
                 Err(reason) => {
                     judged.verdict = ExpectationVerdict::NotHeld(reason);
                     None
@@ -94,7 +94,7 @@ impl Suite {
             };
             let has_failed = matches!(judged.verdict, ExpectationVerdict::NotHeld(_));
             marks.points += u32::from(!has_failed);
-            marks.report.judged.push(judged);
+            marks.judged.push(judged);
             tested(&marks);
             if has_failed && setup.stops_at_failure {
                 return Ok((marks, cluster));

@@ -17,7 +17,7 @@ use crate::cli::output::{notify, print, warn_about};
 use crate::cli::resources;
 use crate::files::output::{Claim, IfExists, OutputFile};
 use crate::files::streams;
-use crate::grade::class::Course;
+use crate::grade::class::Class;
 use crate::grade::gradebook::Gradebook;
 use crate::grade::submission::{Submission, Submissions, distinct};
 use crate::grade::{StartCommand, kill_all};
@@ -70,8 +70,8 @@ pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
 }
 
 /// Grades the class until it has finished or a signal asks the process to end.
-fn grade(class: &Arc<Course>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
-    let mut book = Gradebook::of_course(class.clone());
+fn grade(class: &Arc<Class>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
+    let mut book = Gradebook::new(class.clone());
     let (sender, results) = channel();
     let from_jobs = sender.clone();
     // After a signal, the receiver no longer exists.
@@ -89,7 +89,7 @@ fn grade(class: &Arc<Course>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
         && let Ok(Some(finished)) = results.recv()
     {
         let index = finished.submission;
-        if book.record_marks(finished) {
+        if book.record(finished) {
             let (name, points) = (&class.submissions[index].name, book.total(index));
             // The table follows later, so the progress may be lost.
             writeln!(streams::stderr(), "{name}: {points} of {}", counted(book.maximum(), "point"))
@@ -110,7 +110,7 @@ fn write(
 }
 
 /// Writes a report for each author, if there is a folder for logs.
-fn write_reports(class: &Course, book: &Gradebook) -> anyhow::Result<()> {
+fn write_reports(class: &Class, book: &Gradebook) -> anyhow::Result<()> {
     let Some(logs) = &class.logs else { return Ok(()) };
     let mut written = Ok(());
     for index in 0..class.submissions.len() {
@@ -126,7 +126,7 @@ fn write_reports(class: &Course, book: &Gradebook) -> anyhow::Result<()> {
 const REPORT: &str = "report.txt";
 
 /// Reads the scenarios, and finds the submissions. Unpacks archives into `room`.
-fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Course> {
+fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Class> {
     let own = &arguments.class;
     if arguments.tls.ca.is_some() {
         return Err(UsageError("--tls-ca does not work with submissions".to_owned()).into());
@@ -143,18 +143,14 @@ fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Course>
         .iter()
         .map(|own| {
             let start = StartCommand { line: own.command.clone().into(), folder: None };
-            Submission { name: own.name.clone(), start: Ok(start) }
+            Submission { name: own.name.clone(), start: Ok(start), notes: Notes::default() }
         })
         .collect();
-    let mut notes = vec![Notes::default(); submissions.len()];
     let mut unread = Vec::new();
     let mut lacks_students = false;
     if let Some(folder) = &own.submissions {
         let found = read_folder(folder, arguments, room)?;
-        for (submission, own) in found.rows {
-            submissions.push(submission);
-            notes.push(own);
-        }
+        submissions.extend(found.rows);
         unread = found.unread;
         lacks_students = found.lacks_students;
     }
@@ -171,9 +167,8 @@ fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Course>
             .ok();
         }
     }
-    Ok(Course {
+    Ok(Class {
         submissions,
-        notes,
         unread,
         lacks_students,
         scenarios: names.into_iter().zip(read).collect(),

@@ -3,8 +3,8 @@
 use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::monitor::MonitorSetup;
-use crate::grade::ExpectationVerdict;
 use crate::grade::external_cluster::ExternalCluster;
+use crate::grade::marks::ExpectationVerdict;
 use crate::grade::marks::Marks;
 use crate::grade::saved_failure::Verdict;
 use epaxos_core::control::cluster::Cluster;
@@ -27,9 +27,9 @@ pub fn watch(
         conditions.holds.clear();
     }
     cluster.set_conditions(conditions)?;
-    let step = marks.report.trace.last().map_or("", |(heading, _)| heading);
+    let step = marks.trace.last().map_or("", |(heading, _)| heading);
     let evidence = marks.evidence.first().cloned().unwrap_or_default();
-    let reason = match marks.report.judged.last().map(|judged| &judged.verdict) {
+    let reason = match marks.judged.last().map(|judged| &judged.verdict) {
         Some(ExpectationVerdict::NotHeld(reason)) if marks.is_suite => reason.clone(),
         _ => marks.reason().unwrap_or_default(),
     };
@@ -72,7 +72,7 @@ pub fn show(
         lines.extend(cause.instances.iter().filter_map(|id| describe(view, *id)));
     }
     monitor.screen.window = Some((format!("failed: {}", printable(&title)), lines));
-    monitor.failed_test = Some(test);
+    monitor.screen.failed_test = Some(test);
     monitor.show_external(cluster)
 }
 

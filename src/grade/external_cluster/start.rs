@@ -28,21 +28,7 @@ use epaxos_server::net::liveness::Distance;
 
 impl ExternalCluster {
     /// Starts the replicas of a cluster, or connects to running ones.
-    pub fn start(options: &ExternalClusterOptions, config: ClusterConfig) -> Result<Self, String> {
-        Self::start_for(options, config, Scope::Lesson, &|_| ())
-    }
-
-    /// Starts replicas that a user controls. They need not be finished.
-    pub(crate) fn start_for_monitor(
-        options: &ExternalClusterOptions,
-        config: ClusterConfig,
-        notify: Notify,
-    ) -> Result<Self, String> {
-        Self::start_for(options, config, Scope::Monitor, notify)
-    }
-
-    /// Like [`start`](Self::start), in a scope.
-    pub(in crate::grade) fn start_for(
+    pub(crate) fn start(
         options: &ExternalClusterOptions,
         config: ClusterConfig,
         scope: Scope,
