@@ -68,7 +68,7 @@ fn frames(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluste
     let mut group = criterion.benchmark_group(format!("frame/{name}"));
     group.sample_size(30);
     let mut terminal = Terminal::new(TestBackend::new(120, 40)).expect("a terminal");
-    for screen in Screen::ALL {
+    for screen in Screen::TABS {
         monitored.app.update(ScreenEvent::Execute(UiCommand::Show(screen)));
         group.bench_function(screen.name(), |bencher| {
             bencher.iter(|| {
@@ -139,7 +139,7 @@ fn under_load(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCl
 fn updates(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluster) {
     let mut group = criterion.benchmark_group(format!("update/{name}"));
     group.sample_size(30);
-    for screen in Screen::ALL {
+    for screen in Screen::TABS {
         monitored.app.update(ScreenEvent::Execute(UiCommand::Show(screen)));
         group.bench_function(screen.name(), |bencher| {
             bencher.iter(|| {

@@ -22,6 +22,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::count::counted;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::effect::UiEffect;
@@ -198,7 +199,7 @@ pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     files.record(&mut live);
     let theme = if arguments.light { Theme::Light } else { Theme::Dark };
     let mut app = App::new(live.view().config.clone(), MonitorSettings::new(theme, key_bindings()));
-    app.use_script_time();
+    app.context.settings.front_end = FrontEnd::Film;
     app.screens.panes.log = log_pane();
     if arguments.demo {
         app.mode = Mode::Prompt;

@@ -31,7 +31,6 @@ use crate::tui;
 use crate::tui::clusters::ClusterLink;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
-use epaxos_screens::FailedTest;
 use epaxos_screens::app::App;
 use epaxos_screens::keys::{FileError, KeyBindings};
 use epaxos_screens::screens;
@@ -76,45 +75,30 @@ pub(super) fn look_at(
     monitor.run(ClusterLink::closed(config), setup)
 }
 
-/// What the program shows the monitor with.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum FrontEnd {
-    Terminal,
-    /// A program that presses keys announces itself with `--start-in-panes`.
-    DrivenTerminal,
-    Lines(Reader),
-}
-
-impl FrontEnd {
-    fn choose(
-        arguments: &ScreenArguments,
-        preferences: &Preferences,
-        is_demo: bool,
-    ) -> anyhow::Result<Self> {
-        use terminal::ScreenOption::OnlyOnScreen;
-        let option = match () {
-            () if is_demo => Some(OnlyOnScreen("--demo")),
-            () if preferences.plain => return Ok(Self::Lines(Reader::Person)),
-            () if arguments.record_screen.is_some() => Some(OnlyOnScreen("--record-screen")),
-            () if terminal::has_piped_input() => return Ok(Self::Lines(Reader::Pipe)),
-            () => None,
-        };
-        terminal::require_screen(option)?;
-        tracing_subscriber::registry().with(tui::log_layer()).try_init().ok();
-        Ok(if preferences.start_in_panes && !is_demo {
-            Self::DrivenTerminal
-        } else {
-            Self::Terminal
-        })
-    }
+/// Returns who reads the monitor as lines. `None` stands for the screen.
+fn choose_reader(
+    arguments: &ScreenArguments,
+    preferences: &Preferences,
+    is_demo: bool,
+) -> anyhow::Result<Option<Reader>> {
+    use terminal::ScreenOption::OnlyOnScreen;
+    let option = match () {
+        () if is_demo => Some(OnlyOnScreen("--demo")),
+        () if preferences.plain => return Ok(Some(Reader::Person)),
+        () if arguments.record_screen.is_some() => Some(OnlyOnScreen("--record-screen")),
+        () if terminal::has_piped_input() => return Ok(Some(Reader::Pipe)),
+        () => None,
+    };
+    terminal::require_screen(option)?;
+    tracing_subscriber::registry().with(tui::log_layer()).try_init().ok();
+    Ok(None)
 }
 
 /// The monitor before it has a cluster.
 pub(super) struct MonitorSetup {
     pub screen: tui::MonitorOptions,
-    /// The test that the cluster has failed.
-    pub failed_test: Option<FailedTest>,
-    front_end: FrontEnd,
+    /// `None` on the screen.
+    reader: Option<Reader>,
     interrupt: Interrupt,
     host: Host,
 }
@@ -128,7 +112,7 @@ impl MonitorSetup {
             print(&if arguments.print_keys { keys.to_string() } else { preferences.to_string() })?;
             return Ok(None);
         }
-        let front_end = FrontEnd::choose(arguments, &preferences, is_demo)?;
+        let reader = choose_reader(arguments, &preferences, is_demo)?;
         let open = |file| Claim::new("--record-screen", file)?.stream(IfExists::Keep);
         let screen_recording =
             arguments.record_screen.as_deref().map(open).transpose().map_err(write_error)?;
@@ -146,7 +130,7 @@ impl MonitorSetup {
             ended: interrupt.token(),
             ..tui::MonitorOptions::default()
         };
-        Ok(Some(Self { screen, failed_test: None, front_end, interrupt, host: Host::default() }))
+        Ok(Some(Self { screen, reader, interrupt, host: Host::default() }))
     }
 
     /// Like [`Self::new`], and opens the output files of a cluster.
@@ -172,21 +156,11 @@ impl MonitorSetup {
         self.run(link, |app| app)
     }
 
-    fn run(mut self, link: ClusterLink, open: impl FnOnce(App) -> App) -> anyhow::Result<()> {
+    fn run(mut self, link: ClusterLink, setup: impl FnOnce(App) -> App) -> anyhow::Result<()> {
         let runtime = resources::screen_runtime()?;
-        let has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
-        let setup = |mut app: App| {
-            app.context.settings.has_outputs = has_outputs;
-            if self.front_end == FrontEnd::DrivenTerminal {
-                app.expect_program();
-            }
-            if let Some(test) = self.failed_test {
-                app = app.with_failed_test(test);
-            }
-            open(app)
-        };
-        let ended = if let FrontEnd::Lines(reader) = self.front_end {
-            runtime.block_on(plain::show(reader, &self.screen, link, setup))
+        self.screen.has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
+        let ended = if let Some(reader) = self.reader {
+            runtime.block_on(plain::show(reader, self.screen, link, setup))
         } else {
             let _runtime = runtime.enter();
             let shown = tui::show(self.screen, link, setup, Some(&mut self.host));

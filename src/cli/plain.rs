@@ -15,9 +15,11 @@ use crate::cli::output::{OutputError, is_closed_pipe, notify, print};
 use crate::files::open_dialogue;
 use crate::tui::MonitorOptions;
 use crate::tui::clusters::ClusterLink;
-use crate::tui::visit::Visit;
+use crate::tui::visit::{Visit, write_hand_in};
 use epaxos_core::control::request::Report;
 use epaxos_protocol::command::shown;
+use epaxos_screens::UiEffect;
+use epaxos_screens::Wins;
 use epaxos_screens::glyphs::{line_to_ascii, line_to_speech};
 use epaxos_screens::{App, PlainMonitor};
 
@@ -34,11 +36,11 @@ pub(super) enum Reader {
 /// Returns the app, and the number of errors that must set the exit status.
 pub(super) async fn show(
     reader: Reader,
-    options: &MonitorOptions,
+    mut options: MonitorOptions,
     link: ClusterLink,
     setup: impl FnOnce(App) -> App,
 ) -> anyhow::Result<(App, usize)> {
-    let (visit, app) = Visit::begin(options, link.config.clone());
+    let (visit, app) = Visit::begin(&mut options, link.config.clone());
     let app = setup(app);
     let is_live = app.context.timeline.is_live();
     let is_recording = !is_live && !app.context.settings.has_lessons;
@@ -123,24 +125,31 @@ impl Dialogue {
         self.monitor.report(report);
     }
 
-    /// Prints, stores and sends what the monitor has produced.
+    /// Stores, sends and prints what the monitor has produced.
     fn flush(&mut self) -> Result<(), OutputError> {
-        if let Some(Err(error)) = self.monitor.take_new_wins().map(|new| self.visit.save_wins(new))
-        {
+        for effect in self.monitor.take_effects() {
+            match effect {
+                // If the cluster has ended, so do its reports.
+                UiEffect::Request(request) => _ = self.link.requests.send(request),
+                UiEffect::StoreWins(new) => self.save_wins(new)?,
+                UiEffect::HandIn => self.monitor.hand_in(self.visit.stored_wins(), write_hand_in),
+                // The commands for all others need the screen.
+                _ => {}
+            }
+        }
+        let printed = self.printer.say(self.monitor.take_lines());
+        for complaint in self.monitor.take_complaints() {
+            notify(&shown::lines(&self.printer.encoded(complaint)));
+        }
+        printed
+    }
+
+    fn save_wins(&self, new: Wins) -> Result<(), OutputError> {
+        if let Err(error) = self.visit.save_wins(new) {
             match self.printer.reader {
                 Reader::Person => print(&format!("Error: {error:#}\n"))?,
                 Reader::Pipe => notify(&format!("epaxos-tui: warning: {error:#}")),
             }
-        }
-        let (said, requests) = self.monitor.take();
-        let printed = self.printer.say(said);
-        for complaint in self.monitor.take_complaints() {
-            notify(&shown::lines(&self.printer.encoded(complaint)));
-        }
-        printed?;
-        for request in requests {
-            // If the cluster has ended, so do its reports.
-            self.link.requests.send(request).ok();
         }
         Ok(())
     }

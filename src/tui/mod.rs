@@ -53,7 +53,7 @@ use crate::tui::input::parser::TerminalInput;
 use crate::tui::pacing::Pacing;
 use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
-use crate::tui::visit::Visit;
+use crate::tui::visit::{Visit, write_hand_in};
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::timeline::tree::RunTree;
@@ -72,13 +72,13 @@ pub use crate::tui::options::{MonitorOptions, Opening, RerunFn};
 ///
 /// Call it within a tokio runtime, on a thread that may block.
 pub fn show(
-    options: MonitorOptions,
+    mut options: MonitorOptions,
     link: ClusterLink,
     setup: impl FnOnce(App) -> App,
     host: Option<&mut dyn ClusterHost>,
 ) -> io::Result<App> {
     let runtime = tokio::runtime::Handle::current();
-    let (visit, mut app) = Visit::begin(&options, link.config.clone());
+    let (visit, mut app) = Visit::begin(&mut options, link.config.clone());
     app.context.settings.starts_clusters = host.is_some();
     app.screens.panes.log = log_pane();
     app.mode = if options.opening == Opening::Panes { Mode::Normal } else { Mode::Prompt };
@@ -279,7 +279,6 @@ impl Monitor<'_> {
         };
         let effects = self.app.update(event);
         self.link.backlog.acknowledge(processed);
-        self.save_wins();
         for effect in effects {
             match effect {
                 UiEffect::Quit => return Ok(ControlFlow::Break(())),
@@ -406,6 +405,15 @@ impl Monitor<'_> {
                 Err(sentence) => self.app.context.notify(sentence, Severity::Bad),
             },
             UiEffect::RunLive => self.workers.rerun(self.rerun, self.branch()),
+            UiEffect::StoreWins(new) => match self.visit.save_wins(new) {
+                Ok(all) => self.app.add_wins(all),
+                Err(error) => self.app.context.notify(format!("{error:#}"), Severity::Bad),
+            },
+            UiEffect::HandIn => {
+                if let Some(text) = self.app.hand_in(self.visit.stored_wins(), write_hand_in) {
+                    self.workers.copy(text);
+                }
+            }
             UiEffect::Quit
             | UiEffect::Redraw
             | UiEffect::Reset
@@ -413,14 +421,6 @@ impl Monitor<'_> {
             | UiEffect::CopyLink(_) => {}
         }
         Ok(())
-    }
-
-    fn save_wins(&mut self) {
-        let Some(new) = self.app.take_new_wins() else { return };
-        match self.visit.save_wins(new) {
-            Ok(all) => self.app.add_wins(all),
-            Err(error) => self.app.context.notify(format!("{error:#}"), Severity::Bad),
-        }
     }
 
     /// Returns the current branch as a separate run.

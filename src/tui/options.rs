@@ -5,6 +5,7 @@ use tokio_util::sync::CancellationToken;
 use crate::files::output::OutputStream;
 use crate::tui::state_folder::StateFolder;
 use epaxos_core::timeline::tree::RunTree;
+use epaxos_screens::FailedTest;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::keys::KeyBindings;
 use epaxos_screens::screens;
@@ -23,6 +24,10 @@ pub struct MonitorOptions {
     pub insecure: bool,
     /// Whether the replicas of this process store their state in a data folder.
     pub has_data: bool,
+    /// Whether options such as `--record` write the run to files.
+    pub has_outputs: bool,
+    /// The test that the cluster has failed, if any.
+    pub failed_test: Option<FailedTest>,
     /// The cluster on the screen.
     pub cluster: ShownCluster,
     /// What the monitor does first.
@@ -66,6 +71,8 @@ impl Default for MonitorOptions {
             mouse: true,
             insecure: false,
             has_data: false,
+            has_outputs: false,
+            failed_test: None,
             cluster: ShownCluster::default(),
             opening: Opening::default(),
             window: None,

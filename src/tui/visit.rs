@@ -9,8 +9,9 @@ use crate::tui::state_folder::{RunKind, StateFolder, UserState};
 use crate::tui::{MonitorOptions, environment};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::keys::Keyboard;
-use epaxos_screens::{App, MonitorSettings, Theme, WinStore, Wins};
+use epaxos_screens::{App, MonitorSettings, Theme, Wins};
 
 /// One use of the monitor.
 pub(crate) struct Visit {
@@ -24,7 +25,7 @@ pub(crate) struct Visit {
 
 impl Visit {
     /// Returns the visit, and an app that knows the user's history, progress and wins.
-    pub fn begin(options: &MonitorOptions, config: ClusterConfig) -> (Self, App) {
+    pub fn begin(options: &mut MonitorOptions, config: ClusterConfig) -> (Self, App) {
         let folder = options.state.clone();
         // The end reports a file that cannot be read.
         let start = folder.as_ref().and_then(|folder| folder.load().ok()).unwrap_or_default();
@@ -38,19 +39,28 @@ impl Visit {
             cluster: options.cluster,
             lessons: start.lessons.clone(),
             saves_runs: folder.as_ref().is_some_and(|folder| folder.saved_runs > 0),
-            guards_keys: true,
+            has_outputs: options.has_outputs,
+            front_end: FrontEnd::Terminal,
             ..MonitorSettings::new(theme.unwrap_or_default(), options.keys.clone())
         };
         let mut app = App::new(config, settings);
-        app.context.feedback.output.clone_from(&options.window);
+        app.context.feedback.output = options.window.take();
+        if let Some(test) = options.failed_test.take() {
+            app = app.with_failed_test(test);
+        }
         start.history.iter().for_each(|line| app.prompt.remember(line));
-        let store = WinFiles(folder.clone());
-        // The next win or `hand in` reports a file that cannot be read.
-        app.add_wins(store.load().unwrap_or_default());
-        app.set_win_store(Box::new(store));
         // A script may also use `--plain`, so the front end does not tell who gives the commands.
         let run_kind = if io::stdin().is_terminal() { RunKind::Typed } else { RunKind::Piped };
-        (Self { folder, start, run_kind, theme }, app)
+        let visit = Self { folder, start, run_kind, theme };
+        // The next win or `hand in` reports a file that cannot be read.
+        app.add_wins(visit.stored_wins().unwrap_or_default());
+        (visit, app)
+    }
+
+    /// Returns the wins that all monitors have stored so far.
+    pub fn stored_wins(&self) -> Result<Wins, String> {
+        let stored = self.folder.as_ref().map(StateFolder::wins).transpose();
+        stored.map(Option::unwrap_or_default).map_err(|error| format!("{error:#}"))
     }
 
     /// Stores new wins, and returns them with those of other monitors.
@@ -84,22 +94,13 @@ impl Visit {
     }
 }
 
-/// The wins in the state folder, and the files to hand in.
-struct WinFiles(Option<StateFolder>);
-
-impl WinStore for WinFiles {
-    fn load(&self) -> Result<Wins, String> {
-        let stored = self.0.as_ref().map(StateFolder::wins).transpose();
-        stored.map(Option::unwrap_or_default).map_err(|error| format!("{error:#}"))
-    }
-
-    /// The state folder is hidden, so a student would not find a file there when attaching it.
-    fn write_file(&self, text: &str) -> Result<String, String> {
-        let write_to = |folder: PathBuf| write_numbered(&folder, "epaxos-wins", "txt", text);
-        let file =
-            write_to(env::current_dir().unwrap_or_default()).or_else(|_| write_to(env::temp_dir()));
-        file.map_err(|error| error.to_string())
-    }
+/// Writes the text to hand in as a file, and returns its name. The state folder is hidden, so a student would not
+/// find a file there when attaching it.
+pub(crate) fn write_hand_in(text: &str) -> Result<String, String> {
+    let write_to = |folder: PathBuf| write_numbered(&folder, "epaxos-wins", "txt", text);
+    let file =
+        write_to(env::current_dir().unwrap_or_default()).or_else(|_| write_to(env::temp_dir()));
+    file.map_err(|error| error.to_string())
 }
 
 /// Says which part of a run the monitor has, unless it has all.
@@ -121,8 +122,8 @@ mod tests {
     fn the_end_names_the_saved_part_of_a_run_with_skipped_events() {
         let folder = tempfile::tempdir().unwrap();
         let state = Some(StateFolder { path: folder.path().to_owned(), saved_runs: 1 });
-        let options = MonitorOptions { state, ..MonitorOptions::default() };
-        let (visit, mut app) = Visit::begin(&options, ClusterConfig::new(3));
+        let mut options = MonitorOptions { state, ..MonitorOptions::default() };
+        let (visit, mut app) = Visit::begin(&mut options, ClusterConfig::new(3));
         let tree = &mut app.context.timeline.run_tree;
         let replica = ReplicaId(0);
         tree.add_step(

@@ -277,7 +277,7 @@ fn lists_are_complete() {
         assert!(protocol.iter().any(|cell| cell == rule), "protocol.md lacks rule {rule}");
     }
     let monitor = documents::read("monitor.md");
-    for (screen, number) in Screen::ALL.into_iter().chain([Screen::Lesson]).zip(1..) {
+    for (screen, number) in Screen::TABS.into_iter().chain([Screen::Lesson]).zip(1..) {
         let heading = format!("\n### {number} {}\n", screen.name());
         assert!(monitor.contains(&heading), "monitor.md lacks {heading}");
     }

@@ -11,7 +11,6 @@ pub(crate) mod guard;
 mod lines;
 mod links;
 mod side;
-pub(crate) mod stored_wins;
 mod switching;
 mod tips;
 pub(crate) mod typing;
@@ -22,7 +21,6 @@ use std::sync::atomic::AtomicBool;
 
 use crate::app::guard::Guard;
 use crate::app::side::Side;
-use crate::app::stored_wins::{WinStore, Wins};
 use crate::command::UiCommand;
 use crate::context::failed_test::FailedTest;
 use crate::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
@@ -35,12 +33,11 @@ use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{Palette, PaletteChoice};
 use crate::prompt::Prompt;
 use crate::screens::Screens;
-use crate::shell::front_end::FrontEnd;
 use crate::shell::glossary;
 use crate::shell::line::Line;
 use crate::shell::saving::Save;
 use crate::shell::tab::KnownNames;
-use epaxos_core::challenge::Challenge;
+use crate::wins::Wins;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
@@ -91,12 +88,9 @@ pub struct App {
     after_reset: Vec<Line>,
     /// The pasted lines that wait for the effect of those before them.
     pub(crate) waiting_lines: Vec<Line>,
-    /// The challenges that follow the built-in ones in the list, each with its name.
-    own_challenges: Vec<(String, Challenge)>,
     wins: Wins,
-    /// The wins that the front end has not stored yet.
+    /// The wins since the last [`UiEffect::StoreWins`].
     new_wins: Wins,
-    win_store: Option<Box<dyn WinStore>>,
 }
 
 impl App {
@@ -122,10 +116,8 @@ impl App {
             hidden: None,
             after_reset: Vec::new(),
             waiting_lines: Vec::new(),
-            own_challenges: Vec::new(),
             wins: Wins::default(),
             new_wins: Wins::default(),
-            win_store: None,
         }
     }
 
@@ -171,28 +163,6 @@ impl App {
         self.screens.open_lessons(lessons, chosen, &mut self.context);
         self.settle();
         self
-    }
-
-    /// Prepares for a program that presses keys. Where a key could also be part of a line, it stays a key:
-    /// a window above the empty prompt gets its letters, and Alt with a letter is Esc and that letter.
-    pub fn expect_program(&mut self) {
-        if self.context.front_end() == FrontEnd::Terminal {
-            self.announce(FrontEnd::DrivenTerminal);
-        }
-    }
-
-    /// Prepares for a script whose results must not depend on the clock. Time then passes in a branch only
-    /// with `sleep`, and `play` delivers one message after another.
-    pub fn use_script_time(&mut self) {
-        self.announce(FrontEnd::Film);
-    }
-
-    /// Sets the front end. Every later cluster and lesson inherits it.
-    pub(crate) fn announce(&mut self, front_end: FrontEnd) {
-        self.context.announced = Some(front_end);
-        if let Some(side) = &mut self.hidden {
-            side.context.announced = Some(front_end);
-        }
     }
 
     /// Shows what the last actions requested, and updates everything that is derived from the state.
@@ -313,7 +283,6 @@ impl App {
         let window = window.map(|window| WindowAtPrompt {
             context: window.key_context(),
             takes_up: window.has_moved(&self.context),
-            takes_all: self.context.front_end().is_driven(),
         });
         KeyRoute { holder, panes: self.screens.key_contexts(&self.context), window }
     }
@@ -490,7 +459,7 @@ impl App {
             Mode::Normal if self.screens.zoomed => self.screens.zoomed = false,
             Mode::Normal => {
                 let focused = self.screens.focused(&self.context);
-                match self.screens.pane(focused).filter() {
+                match self.screens.panes.get(focused).filter() {
                     Some(filter) if !filter.text().is_empty() => {
                         self.change_filter(focused, |line| line.set(""));
                     }
@@ -507,7 +476,7 @@ impl App {
     fn open_filter(&mut self) {
         self.screens.focus_on_list(&self.context);
         let list = self.screens.focused(&self.context);
-        if let Some(filter) = self.screens.pane_mut(list).filter_mut() {
+        if let Some(filter) = self.screens.panes.get_mut(list).filter_mut() {
             filter.line.select();
             self.mode = Mode::Filter(list);
         }
@@ -515,7 +484,7 @@ impl App {
 
     /// Changes the filter of a list, and applies it.
     pub fn change_filter(&mut self, list: PaneId, change: impl FnOnce(&mut Prompt)) {
-        let pane = self.screens.pane_mut(list);
+        let pane = self.screens.panes.get_mut(list);
         if let Some(filter) = pane.filter_mut() {
             change(&mut filter.line);
             filter.parse(&mut self.context);
@@ -526,7 +495,7 @@ impl App {
     /// Returns the filter that the user edits.
     pub fn filter_line(&self) -> Option<&Prompt> {
         let Mode::Filter(list) = self.mode else { return None };
-        self.screens.pane(list).filter().map(|filter| &filter.line)
+        self.screens.panes.get(list).filter().map(|filter| &filter.line)
     }
 
     /// Processes the result of a schedule search. Does not switch to the result while the user types,

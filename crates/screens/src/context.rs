@@ -129,8 +129,6 @@ pub struct Context {
     pub area: Rect,
     /// The time since the start, as of the present event. Without it, nothing moves.
     pub clock: Option<Duration>,
-    /// The front end, if it has announced itself. Read it with [`Context::front_end`].
-    pub(crate) announced: Option<FrontEnd>,
     picture_clock: PictureClock,
     pub(crate) charts: ChartClock,
     /// The next timer of each replica.
@@ -178,7 +176,6 @@ impl Context {
             neighbourhood: Neighbourhood::default(),
             area: Rect::ZERO,
             clock: None,
-            announced: None,
             picture_clock: PictureClock::default(),
             charts: ChartClock::default(),
             timers: Timers::default(),
@@ -196,19 +193,8 @@ impl Context {
         }
     }
 
-    /// Creates the state for another cluster in the same front end.
-    pub(crate) fn sibling(&self, config: ClusterConfig, settings: MonitorSettings) -> Self {
-        Self { announced: self.announced, ..Self::new(config, settings) }
-    }
-
-    /// Returns what runs the screens. Only this method reads the two public settings that describe it.
     pub(crate) fn front_end(&self) -> FrontEnd {
-        match self.announced {
-            Some(front_end) => front_end,
-            None if self.settings.is_in_browser => FrontEnd::PageOfCells,
-            None if self.settings.guards_keys => FrontEnd::Terminal,
-            None => FrontEnd::Headless,
-        }
+        self.settings.front_end
     }
 
     /// Returns what the screen shows. All that differs between the present, the past, branches, lessons and

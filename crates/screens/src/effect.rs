@@ -4,6 +4,7 @@
 
 use crate::shell::exporting::Export;
 use crate::shell::saving::Save;
+use crate::wins::Wins;
 use epaxos_core::script::session::ScriptRequest;
 
 /// An action outside the screen.
@@ -34,6 +35,10 @@ pub enum UiEffect {
     /// Start a further cluster, and show [`App::demo_beside`](crate::app::App::demo_beside) on it until
     /// the next input.
     Demo,
+    /// Store these new wins at once.
+    StoreWins(Wins),
+    /// Pass the stored wins and a way to write a file to [`App::hand_in`](crate::app::App::hand_in).
+    HandIn,
     /// Redraw the whole screen.
     Redraw,
     /// Suspend the program and return to the shell.

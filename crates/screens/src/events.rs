@@ -48,9 +48,12 @@ impl App {
         }
         self.continue_lines();
         self.context.request_preview();
+        // A later effect may end the program, or read the stored wins.
+        let wins = self.store_new_wins();
         let hidden = self.hidden.iter_mut().map(|side| &mut side.context);
         let contexts = hidden.chain([&mut self.context]);
-        contexts.flat_map(|cx| std::mem::take(&mut cx.feedback.effects)).collect()
+        let effects = contexts.flat_map(|cx| std::mem::take(&mut cx.feedback.effects));
+        wins.into_iter().chain(effects).collect()
     }
 
     /// Whether an input is a control of the player during the demo. Any other input ends the demo.
@@ -77,15 +80,14 @@ impl App {
     }
 
     /// Shows the result of a lesson's step before an input acts on it. Returns whether that is all the input
-    /// does: a person's Enter must not skip a text unread.
+    /// does: Enter must not skip a text unread.
     fn finish_film_for(&mut self, event: &ScreenEvent) -> bool {
         if !self.context.is_within_film() || !event.is_input() {
             return false;
         }
         let command = self.command_of(event);
         let only_finishes = matches!(event, ScreenEvent::Key(key) if key.code == KeyCode::Enter)
-            && command == Some(UiCommand::NextPart)
-            && !self.context.front_end().is_driven();
+            && command == Some(UiCommand::NextPart);
         let watches_on =
             command.is_some_and(|own| own.is_of_player() || matches!(own, UiCommand::Go(_)));
         if only_finishes || self.context.playback.on && !watches_on {

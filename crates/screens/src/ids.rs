@@ -15,7 +15,7 @@ pub enum Screen {
     /// The stores of the replicas, side by side.
     Store,
     /// The log of this program.
-    Log,
+    Debug,
     /// The links and the replicas, with commands to cause and remove faults.
     Faults,
     /// The safety properties, and whether the run violates them.
@@ -25,14 +25,14 @@ pub enum Screen {
 }
 
 impl Screen {
-    /// All screens except [`Screen::Lesson`], in the order of their tabs.
-    pub const ALL: [Screen; 8] = [
+    /// The screens that have a numbered tab, in that order.
+    pub const TABS: [Screen; 8] = [
         Self::Overview,
         Self::SpaceTime,
         Self::Graph,
         Self::Metrics,
         Self::Store,
-        Self::Log,
+        Self::Debug,
         Self::Faults,
         Self::Checks,
     ];
@@ -45,7 +45,7 @@ impl Screen {
             Self::Graph => "Graph",
             Self::Metrics => "Metrics",
             Self::Store => "Store",
-            Self::Log => "Debug",
+            Self::Debug => "Debug",
             Self::Faults => "Faults",
             Self::Checks => "Checks",
             Self::Lesson => "Lesson",
@@ -54,7 +54,7 @@ impl Screen {
 
     /// Returns the screen with this name. Ignores case.
     pub fn parse(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|screen| screen.name().eq_ignore_ascii_case(name))
+        Self::TABS.into_iter().find(|screen| screen.name().eq_ignore_ascii_case(name))
     }
 }
 
@@ -94,8 +94,8 @@ pub enum PaneId {
     Store,
     /// The clients with their requests.
     Clients,
-    /// The log.
-    Log,
+    /// The log of this program.
+    Debug,
     /// The links and the replicas with their faults.
     Faults,
     /// The safety properties and their results.
@@ -129,7 +129,7 @@ impl PaneId {
         Self::TimeScale,
         Self::Store,
         Self::Clients,
-        Self::Log,
+        Self::Debug,
         Self::Faults,
         Self::Checks,
         Self::Lesson,

@@ -103,11 +103,10 @@ mod events;
 mod graph;
 mod plain;
 mod shell;
+mod wins;
 
 #[doc(inline)]
 pub use self::app::App;
-#[cfg_attr(doc, doc(hidden))]
-pub use self::app::stored_wins::{WinStore, Wins};
 #[cfg_attr(doc, doc(hidden))]
 pub use self::context::failed_test::FailedTest;
 #[doc(inline)]
@@ -123,6 +122,10 @@ pub use self::screen_event::ScreenEvent;
 #[doc(inline)]
 pub use self::screens::key_bindings;
 #[cfg_attr(doc, doc(hidden))]
-pub use self::shell::{completion, exporting, glossary, row::Row, saving, timeline_command};
+pub use self::shell::{
+    completion, exporting, front_end::FrontEnd, glossary, row::Row, saving, timeline_command,
+};
 #[doc(inline)]
 pub use self::theme::Theme;
+#[cfg_attr(doc, doc(hidden))]
+pub use self::wins::Wins;

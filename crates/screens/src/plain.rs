@@ -10,7 +10,6 @@ use std::mem;
 use std::time::Duration;
 
 use crate::app::App;
-use crate::app::stored_wins::Wins;
 use crate::command::UiCommand;
 use crate::context::{Context, LessonProgress, Severity};
 use crate::effect::UiEffect;
@@ -20,11 +19,11 @@ use crate::plain::turn::{Turn, Wait, describe_open};
 use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::{self, Line};
+use crate::wins::Wins;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::timeline::branch_format::token;
 
 /// A monitor without a screen. Its front end passes lines and reports, and then takes the lines to print and
@@ -40,7 +39,7 @@ pub struct PlainMonitor {
     errors: usize,
     /// The number of lines so far.
     line: usize,
-    requests: Vec<ScriptRequest>,
+    effects: Vec<UiEffect>,
     /// The printed answers, which `settle` would repeat.
     told_answers: BTreeSet<String>,
     /// Whether the monitor has opened with a lesson, and ends with its score.
@@ -72,7 +71,10 @@ impl PlainMonitor {
     }
 
     fn of(mut app: App, front_end: FrontEnd) -> Self {
-        app.announce(front_end);
+        if let Some(side) = &mut app.hidden {
+            side.context.settings.front_end = front_end;
+        }
+        app.context.settings.front_end = front_end;
         let cx = &mut app.context;
         cx.settings.reduces_motion = true;
         cx.settings.keys.unbind_all();
@@ -87,7 +89,7 @@ impl PlainMonitor {
             complaints: Vec::new(),
             errors: 0,
             line: 0,
-            requests: Vec::new(),
+            effects: Vec::new(),
             told_answers: BTreeSet::new(),
             untouched_progress: Some(cx.settings.lessons.clone()),
             is_for_lesson: app.screens.lesson().is_some(),
@@ -154,19 +156,20 @@ impl PlainMonitor {
         self.check_turn();
     }
 
-    /// Returns the new lines to print, and the new requests to the cluster.
-    pub fn take(&mut self) -> (Vec<String>, Vec<ScriptRequest>) {
-        (mem::take(&mut self.said), mem::take(&mut self.requests))
+    /// Returns the new effects: requests to the cluster, wins to store, and the wish to hand them in.
+    pub fn take_effects(&mut self) -> Vec<UiEffect> {
+        let wins = self.app.store_new_wins();
+        wins.into_iter().chain(mem::take(&mut self.effects)).collect()
+    }
+
+    /// Returns the new lines to print.
+    pub fn take_lines(&mut self) -> Vec<String> {
+        mem::take(&mut self.said)
     }
 
     /// Returns the new errors and warnings of a pipe, the tips, and the remarks of `hand in`.
     pub fn take_complaints(&mut self) -> Vec<String> {
         mem::take(&mut self.complaints)
-    }
-
-    /// Like [`App::take_new_wins`].
-    pub fn take_new_wins(&mut self) -> Option<Wins> {
-        self.app.take_new_wins()
     }
 
     /// Whether the cluster is still executing the last line.
@@ -325,9 +328,13 @@ impl PlainMonitor {
         format!("this command needs the screen; start the program {place}")
     }
 
-    /// The output may go to the teacher, so all words for the student are kept apart.
-    fn hand_in(&mut self) {
-        match self.app.write_wins() {
+    /// Like [`App::hand_in`]. The output may go to the teacher, so all words for the student are kept apart.
+    pub fn hand_in(
+        &mut self,
+        stored: Result<Wins, String>,
+        write_file: impl FnOnce(&str) -> Result<String, String>,
+    ) {
+        match self.app.write_wins(stored, write_file) {
             Ok(remarks) => {
                 self.told_wins = self.app.wins().clone();
                 self.said.extend(self.told_wins.to_string().lines().map(str::to_owned));
@@ -369,7 +376,7 @@ impl PlainMonitor {
             }
             (Some(command), ..) => cx.submit(command),
             (_, Some(UiCommand::Quit), _) => self.quit(self.wait()),
-            (.., Action::HandIn) => self.hand_in(),
+            (.., Action::HandIn) => self.effects.push(UiEffect::HandIn),
             // Without arguments, these act on the selection of a screen.
             (_, Some(command), _) if line.row.is_script() || command == UiCommand::WhatIf => {
                 return Line::read(line.row, "").map(drop);
@@ -413,7 +420,7 @@ impl PlainMonitor {
             match effect {
                 UiEffect::Request(request) => {
                     self.turn.begin(&request.command, &mut self.app.home_mut().requests.proposals);
-                    self.requests.push(request);
+                    self.effects.push(UiEffect::Request(request));
                 }
                 UiEffect::CopyToken => {
                     let timeline = &self.app.context.timeline;

@@ -38,7 +38,7 @@ pub fn render(frame: &mut Frame, app: &App) {
         let shows_focus = app.overlay.is_none() && app.shows_selection();
         app.screens.render(frame, &layout, !shows_focus, cx);
         player::render_track(frame, layout.timeline, cx);
-        if !cx.front_end().is_embedded() {
+        if !cx.front_end().is_in_browser() {
             render_words(frame, &layout, app);
         }
     }

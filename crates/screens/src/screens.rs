@@ -19,12 +19,11 @@ use crate::context::{Context, Navigation, Ticked};
 use crate::ids::{PaneId, Screen};
 use crate::keys::table::{ANSWER, GLOBAL, TEXT};
 use crate::keys::{KeyBindings, KeyContext};
-use crate::pane::{Handled, Pane};
+use crate::pane::Handled;
 use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
 use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
-use crate::screens::layout::lesson::LessonNeeds;
-use crate::screens::layout::{Layout, LayoutRequest, Words, size_class};
+use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::explain::joined_ballots;
 use epaxos_core::export::space_time::DiagramPart;
@@ -47,13 +46,9 @@ pub struct Screens {
     live_panes: Option<Box<Panes>>,
     /// The jump list: where the user followed links, the latest last.
     jump_list: Vec<JumpOrigin>,
-    /// A pane without a [`PaneId`], which is released and cannot grow, and whose place it has until Esc.
-    added: Option<(PaneId, BoxedPane)>,
     /// The rows of the message above the prompt.
     pub(crate) sentence_rows: u16,
 }
-
-type BoxedPane = Box<dyn Pane + Send + Sync>;
 
 /// A copy of what the user can change in the screens with a key.
 pub(crate) struct SavedScreens {
@@ -100,21 +95,6 @@ fn is_presenting(area: Rect, cx: &Context) -> bool {
 }
 
 impl Screens {
-    /// Returns the pane in a place.
-    pub(crate) fn pane(&self, id: PaneId) -> &dyn Pane {
-        match &self.added {
-            Some((place, added)) if *place == id => added.as_ref(),
-            _ => self.panes.get(id),
-        }
-    }
-
-    pub(crate) fn pane_mut(&mut self, id: PaneId) -> &mut dyn Pane {
-        match &mut self.added {
-            Some((place, added)) if *place == id => added.as_mut(),
-            _ => self.panes.get_mut(id),
-        }
-    }
-
     pub(crate) fn save(&self) -> SavedScreens {
         SavedScreens {
             shown: self.shown,
@@ -165,16 +145,6 @@ impl Screens {
 
     /// Returns the layout for a message of this many rows.
     pub(crate) fn layout_with_message(&self, area: Rect, message: u16, cx: &Context) -> Layout {
-        let request = LayoutRequest {
-            screen: self.shown,
-            focus: self.wanted_focus(cx),
-            is_holding: cx.is_holding(),
-            is_replay: !cx.showing().is_live(),
-            zoomed: self.zoomed,
-            replicas: u16::try_from(cx.replicas()).unwrap_or(u16::MAX),
-            has_sites: cx.view.conditions.topology.is_some(),
-            presenting: cx.settings.presenting,
-        };
         let lesson = &self.panes.lesson;
         let is_recovered = |id| joined_ballots(&cx.view, id).iter().any(Option::is_some);
         let height = &|width| lesson.height_needed(width, cx);
@@ -188,12 +158,28 @@ impl Screens {
             has_recovery: self.shown == Screen::Lesson
                 && cx.selection.instance.is_some_and(is_recovered),
         };
-        if cx.front_end().is_embedded() {
-            return Layout::of_panes(area, request, needs);
+        let request = LayoutRequest {
+            screen: self.shown,
+            focus: self.wanted_focus(cx),
+            is_holding: cx.is_holding(),
+            is_replay: !cx.showing().is_live(),
+            zoomed: self.zoomed,
+            replicas: u16::try_from(cx.replicas()).unwrap_or(u16::MAX),
+            has_sites: cx.view.conditions.topology.is_some(),
+            presenting: cx.settings.presenting,
+            narration_rows: 0,
+            message_rows: message,
+            lesson: needs,
+        };
+        if cx.front_end().is_in_browser() {
+            return Layout::of_panes(area, request);
         }
-        let request = LayoutRequest { presenting: is_presenting(area, cx), ..request };
-        let words = Words { narration: self.narration_rows(area, cx), message };
-        Layout::with_needs(area, request, needs, words)
+        let request = LayoutRequest {
+            presenting: is_presenting(area, cx),
+            narration_rows: self.narration_rows(area, cx),
+            ..request
+        };
+        Layout::of(area, request)
     }
 
     /// Returns the rows of the narration in a terminal.
@@ -273,7 +259,7 @@ impl Screens {
             Screen::Overview
             | Screen::Metrics
             | Screen::Store
-            | Screen::Log
+            | Screen::Debug
             | Screen::Faults
             | Screen::Checks
             | Screen::Lesson => None,
@@ -283,7 +269,7 @@ impl Screens {
     /// Returns the contexts of the keys that act on panes, the most specific first.
     pub fn key_contexts(&self, cx: &Context) -> Vec<KeyContext> {
         let panes = [Some(self.focused(cx)), self.main_pane()];
-        let own = panes.into_iter().flatten().filter_map(|id| self.pane(id).key_context());
+        let own = panes.into_iter().flatten().filter_map(|id| self.panes.get(id).key_context());
         let mut contexts: Vec<KeyContext> = own.chain([KeyContext::Normal]).collect();
         contexts.dedup();
         contexts
@@ -306,16 +292,16 @@ impl Screens {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in PaneId::ALL.into_iter().filter(|id| !layout.order.contains(id)) {
-            self.pane_mut(id).sync(layout.place(id, focus), cx);
+            self.panes.get_mut(id).sync(layout.place(id, focus), cx);
         }
         // Only the panes of this screen publish their selection.
         (cx.selection.event, cx.selection.input) = (None, None);
         // Only the list of held messages selects one by itself.
         cx.selection.is_input_chosen = true;
         for id in layout.order {
-            self.pane_mut(*id).sync(layout.place(*id, focus), cx);
+            self.panes.get_mut(*id).sync(layout.place(*id, focus), cx);
         }
-        cx.selection.focused = self.pane(focus).focused_item(cx);
+        cx.selection.focused = self.panes.get(focus).focused_item(cx);
         cx.sync_questions();
     }
 
@@ -324,7 +310,7 @@ impl Screens {
         let shown = self.layout(cx).order;
         let mut changed = false;
         for id in PaneId::ALL {
-            changed |= self.pane_mut(id).changes_with(ticked, cx) && shown.contains(&id);
+            changed |= self.panes.get_mut(id).changes_with(ticked, cx) && shown.contains(&id);
         }
         changed
     }
@@ -340,7 +326,7 @@ impl Screens {
 
     /// Whether something moves in a pane.
     pub(crate) fn is_moving(&self) -> bool {
-        PaneId::ALL.into_iter().any(|id| self.pane(id).is_moving())
+        PaneId::ALL.into_iter().any(|id| self.panes.get(id).is_moving())
     }
 
     /// Returns the panes that can execute a command, in order of precedence. Only the focused pane
@@ -378,7 +364,7 @@ impl Screens {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in self.candidates(command, cx) {
-            match self.pane_mut(id).handle(command, layout.place(id, focus), cx) {
+            match self.panes.get_mut(id).handle(command, layout.place(id, focus), cx) {
                 Handled::Ignored => {}
                 Handled::Done => return true,
                 Handled::Shown => {
@@ -402,7 +388,7 @@ impl Screens {
             UiCommand::Show(_) => Some(true),
             _ => {
                 let panes = self.candidates(command, cx).into_iter();
-                panes.map(|id| self.pane(id)).find_map(|pane| pane.can_handle(command, cx))
+                panes.map(|id| self.panes.get(id)).find_map(|pane| pane.can_handle(command, cx))
             }
         }
     }
@@ -422,7 +408,7 @@ impl Screens {
     pub fn click(&mut self, at: Position, cx: &mut Context) -> Option<(PaneId, usize)> {
         let pane = self.focus_at(at, cx)?;
         let place = self.layout(cx).place(pane, pane);
-        Some((pane, self.pane_mut(pane).click(at, place, cx)?))
+        Some((pane, self.panes.get_mut(pane).click(at, place, cx)?))
     }
 
     /// Focuses the pane at a position, and returns it.
@@ -435,7 +421,7 @@ impl Screens {
     /// Focuses the list whose filter the user wants to edit: the focused one. If the focused pane is no
     /// list, this is the main list of the screen, or the trace.
     pub fn focus_on_list(&mut self, cx: &Context) {
-        if self.pane(self.focused(cx)).filter().is_some() {
+        if self.panes.get(self.focused(cx)).filter().is_some() {
             return;
         }
         match self.shown {
@@ -445,7 +431,7 @@ impl Screens {
             Screen::Overview
             | Screen::Metrics
             | Screen::Store
-            | Screen::Log
+            | Screen::Debug
             | Screen::Faults
             | Screen::Checks => self.show(Screen::Overview, PaneId::Trace),
         }
@@ -476,7 +462,7 @@ impl Screens {
             | Navigation::Continue => {}
         }
         for id in PaneId::ALL {
-            self.pane_mut(id).navigate(to, cx);
+            self.panes.get_mut(id).navigate(to, cx);
         }
     }
 
@@ -505,9 +491,6 @@ impl Screens {
 
     /// Returns to the position before the last followed link, or else to the main pane or screen.
     pub fn back(&mut self, cx: &mut Context) {
-        if self.added.take().is_some() {
-            return;
-        }
         if let Some(origin) = self.jump_list.pop() {
             self.show(origin.screen, origin.pane);
             self.panes.space_time.rows.restore(origin.event);
@@ -545,12 +528,12 @@ impl Screens {
 
     /// Returns the titles under which the glossary explains the focused pane.
     pub fn titles(&self, cx: &Context) -> &'static [&'static str] {
-        self.pane(self.focused(cx)).titles()
+        self.panes.get(self.focused(cx)).titles()
     }
 
     /// Returns the selected item of the focused pane as text, or the whole pane if it has no items.
     pub fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        self.pane(self.focused(cx)).text_to_copy(cx)
+        self.panes.get(self.focused(cx)).text_to_copy(cx)
     }
 
     /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
@@ -563,7 +546,7 @@ impl Screens {
             if let Some(edge) = edge {
                 frame.render_widget(Clear, edge);
             }
-            self.pane(*id).render(frame, place, cx);
+            self.panes.get(*id).render(frame, place, cx);
             if let Some(edge) = edge {
                 shared_edge::join(frame.buffer_mut(), edge);
             }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use serde::{Deserialize, Serialize};
 
@@ -18,15 +17,6 @@ pub(crate) struct Win {
     pub moves: usize,
     /// A token, or in a web page a link.
     pub run: String,
-}
-
-/// What `hand in` needs of a front end. Errors are sentences for the user.
-pub trait WinStore: Send + Sync + RefUnwindSafe + UnwindSafe {
-    /// Returns the wins that all monitors have stored so far.
-    fn load(&self) -> Result<Wins, String>;
-
-    /// Writes the text to hand in as a file, and returns its name.
-    fn write_file(&self, text: &str) -> Result<String, String>;
 }
 
 impl Wins {

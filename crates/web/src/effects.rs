@@ -1,6 +1,6 @@
 //! The effects that leave the page: copied text and downloads.
 
-use crate::host;
+use crate::{host, wins};
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::token;
 use epaxos_screens::context::Severity;
@@ -12,6 +12,11 @@ pub fn perform(app: &mut App, effect: UiEffect) {
     match effect {
         UiEffect::Copy(text) => {
             host::copy(&text, &format!("copied {}", counted(text.lines().count().max(1), "line")));
+        }
+        UiEffect::HandIn => {
+            if let Some(text) = wins::hand_in(app) {
+                perform(app, UiEffect::Copy(text));
+            }
         }
         UiEffect::CopyLink(fragment) => host::copy_link(&fragment),
         UiEffect::CopyToken => copy_token(app),

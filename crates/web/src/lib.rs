@@ -34,7 +34,6 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use crate::monitor::Monitor;
 use crate::progress::Progress;
 use crate::screen::Screen;
-use crate::wins::StoredWins;
 use crate::words::Words;
 use epaxos_core::challenge::Challenge;
 use epaxos_screens::context::Severity;
@@ -52,7 +51,6 @@ pub struct Page {
     /// The number of the app in the document, and the version of its picture.
     drawn: Option<(u64, (u64, u64))>,
     progress: Progress,
-    wins: StoredWins,
 }
 
 #[wasm_bindgen]
@@ -68,14 +66,7 @@ impl Page {
         let mut monitor = Monitor::new(settings);
         let mut progress = Progress::default();
         progress.exchange(&mut monitor);
-        Self {
-            monitor,
-            screen: Screen::default(),
-            words: None,
-            drawn: None,
-            progress,
-            wins: StoredWins::default(),
-        }
+        Self { monitor, screen: Screen::default(), words: None, drawn: None, progress }
     }
 
     /// Sets the number of cells for the panes.
@@ -106,7 +97,7 @@ impl Page {
 
     /// Exchanges the progress in lessons with the storage. Returns what has changed on the screen, as JSON.
     pub fn draw(&mut self) -> Option<String> {
-        self.wins.exchange(&mut self.monitor);
+        self.monitor.load_wins();
         self.progress.exchange(&mut self.monitor);
         let app = self.monitor.shown();
         let version = (self.monitor.switches(), app.context.version());

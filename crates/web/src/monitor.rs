@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crate::run::Run;
+use crate::wins::StoredWins;
 use crate::{effects, host};
 use epaxos_core::ClusterConfig;
 use epaxos_core::timeline::opened_run::OpenedRun;
@@ -30,6 +31,7 @@ pub struct Monitor {
     number: u32,
     /// The last runs before it, by their numbers, for Back and Forward.
     replaced: BTreeMap<u32, Run>,
+    wins: StoredWins,
 }
 
 struct Search {
@@ -50,6 +52,7 @@ impl Monitor {
             switches: 0,
             number: 0,
             replaced: BTreeMap::new(),
+            wins: StoredWins::default(),
         };
         monitor.open_cluster(REPLICAS);
         monitor
@@ -75,6 +78,11 @@ impl Monitor {
 
     pub fn number(&self) -> u32 {
         self.number
+    }
+
+    /// Takes over the wins of the other tabs.
+    pub fn load_wins(&mut self) {
+        self.wins.share(&mut self.own.app, self.number);
     }
 
     /// Ends a demo that covers the run. Returns whether there was one.
@@ -170,12 +178,8 @@ impl Monitor {
         app.context.settings =
             MonitorSettings { has_lessons: false, presenting, ..before.context.settings.clone() };
         app.adopt_progress(before.context.settings.lessons.clone());
-        app.embed();
         app.update(ScreenEvent::Resize(before.context.area.width, before.context.area.height));
         app.prompt = before.prompt.clone();
-        for (name, challenge) in before.own_challenges() {
-            app.add_challenge(name.clone(), challenge.clone());
-        }
     }
 
     fn replace(&mut self, number: u32, run: Run) {
@@ -299,6 +303,7 @@ impl Monitor {
                     }
                     Err(sentence) => app.context.notify(sentence, Severity::Bad),
                 },
+                UiEffect::StoreWins(new) => self.wins.store(app, new),
                 effect => effects::perform(app, effect),
             }
         }

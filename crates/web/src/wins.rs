@@ -1,9 +1,8 @@
 //! Keeps the winning runs in the storage of the browser, which all tabs share.
 
-use crate::monitor::Monitor;
 use crate::{host, storage};
 use epaxos_screens::context::Severity;
-use epaxos_screens::{WinStore, Wins};
+use epaxos_screens::{App, Wins};
 
 #[derive(Default)]
 pub struct StoredWins {
@@ -14,47 +13,44 @@ pub struct StoredWins {
 }
 
 impl StoredWins {
-    /// Stores the new wins of this tab, and takes over those of the others. Damaged storage stays as it is.
-    pub fn exchange(&mut self, monitor: &mut Monitor) {
-        // A link replaces the app.
-        monitor.app_mut().set_win_store(Box::new(Browser));
-        let now = (host::load("wins"), monitor.number());
-        let new = monitor.app_mut().take_new_wins();
-        if now == self.seen && new.is_none() {
-            return;
+    /// Gives the wins of all tabs to the app of the run with this number, unless it has them.
+    pub fn share(&mut self, app: &mut App, run: u32) {
+        let now = (host::load("wins"), run);
+        if now != self.seen {
+            // The next win or `hand in` reports damaged storage.
+            self.all.add(load().unwrap_or_default());
+            self.seen = now;
+            app.add_wins(self.all.clone().at_address(&host::address()));
         }
-        let stored = storage::parse::<Wins>("wins", now.0.as_deref())
-            .map(|wins| self.all.add(wins.unwrap_or_default()));
-        self.seen = now;
-        if let Some(new) = new {
-            self.all.add(new);
-            match stored {
-                Ok(()) => {
-                    host::store("wins", &serde_json::to_string(&self.all).expect("plain data"));
-                }
-                Err(reason) => {
-                    let warning =
-                        format!("your win is not stored, so hand it in before you leave: {reason}");
-                    monitor.app_mut().context.notify(warning, Severity::Bad);
-                }
+    }
+
+    /// Stores the new wins of this tab. Damaged storage stays as it is.
+    pub fn store(&mut self, app: &mut App, new: Wins) {
+        let stored = load().map(|wins| self.all.add(wins));
+        self.all.add(new);
+        match stored {
+            Ok(()) => host::store("wins", &serde_json::to_string(&self.all).expect("plain data")),
+            Err(reason) => {
+                let warning =
+                    format!("your win is not stored, so hand it in before you leave: {reason}");
+                app.context.notify(warning, Severity::Bad);
             }
         }
-        monitor.app_mut().add_wins(self.all.clone().at_address(&host::address()));
+        app.add_wins(self.all.clone().at_address(&host::address()));
     }
 }
 
-struct Browser;
-
-impl WinStore for Browser {
-    fn load(&self) -> Result<Wins, String> {
-        let stored = storage::parse::<Wins>("wins", host::load("wins").as_deref())?;
-        Ok(stored.unwrap_or_default().at_address(&host::address()))
-    }
-
-    fn write_file(&self, text: &str) -> Result<String, String> {
+/// Shows and downloads the wins of all tabs. Returns their text.
+pub fn hand_in(app: &mut App) -> Option<String> {
+    let stored = load().map(|wins| wins.at_address(&host::address()));
+    app.hand_in(stored, |text| {
         host::download(FILE, text, &format!("downloading {FILE}"));
         Ok(format!("{FILE} from your downloads"))
-    }
+    })
+}
+
+fn load() -> Result<Wins, String> {
+    Ok(storage::parse("wins", host::load("wins").as_deref())?.unwrap_or_default())
 }
 
 const FILE: &str = "epaxos-wins.txt";

@@ -1,5 +1,6 @@
 //! Saved runs and progress, recorded screens, and the simplest terminal.
 
+use std::sync::Arc;
 use std::{env, fs};
 
 use epaxos_core::ClusterConfig;
@@ -7,10 +8,14 @@ use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
-use epaxos_screens::{App, WinStore, Wins};
+use epaxos_screens::command::LogKey;
+use epaxos_screens::panes::log::{LogPane, ProgramLog};
+use epaxos_screens::{App, Theme};
 use epaxos_tui::tui::clusters::ClusterLink;
 use epaxos_tui::tui::state_folder::StateFolder;
 use epaxos_tui::tui::{MonitorOptions, show};
+use ratatui::Frame;
+use ratatui::layout::Rect;
 use serde_json::Value;
 
 use super::Terminal;
@@ -169,12 +174,12 @@ fn a_panic_of_the_screen_keeps_the_run_and_the_history() {
         env::current_exe().unwrap().display()
     ));
     terminal.wait("RECORDED");
-    terminal.keys(":bookmark mine\rhand in\r");
+    terminal.keys(":bookmark mine\rscreen debug\r");
     terminal.wait("test result: FAILED");
     terminal.start_at_home("resume");
     terminal.wait("R0 DOWN");
     terminal.keys(":\x1b[A");
-    terminal.wait("hand in");
+    terminal.wait("screen debug");
     terminal.keys("\x15start\rgoto mine\r");
     terminal.wait("after #0");
     assert!(!terminal.contents().contains("unknown bookmark"));
@@ -185,13 +190,11 @@ fn a_panic_of_the_screen_keeps_the_run_and_the_history() {
 fn panicking_monitor() {
     struct Broken;
 
-    impl WinStore for Broken {
-        fn load(&self) -> Result<Wins, String> {
-            panic!("a fault of the program")
-        }
+    impl ProgramLog for Broken {
+        fn press(&self, _key: LogKey) {}
 
-        fn write_file(&self, _text: &str) -> Result<String, String> {
-            unreachable!()
+        fn render(&self, _frame: &mut Frame, _area: Rect, _theme: Theme) {
+            panic!("a fault of the program")
         }
     }
 
@@ -202,7 +205,7 @@ fn panicking_monitor() {
         ReplayStep { replica: ReplicaId(0), now: Time(0), input: ReplayInput::Crash, unseen: None };
     run.add_step(BranchId::MAIN, crash);
     let setup = |mut app: App| {
-        app.set_win_store(Box::new(Broken));
+        app.screens.panes.log = LogPane::new(Arc::new(Broken));
         app.with_recording(run)
     };
     let runtime = tokio::runtime::Runtime::new().unwrap();

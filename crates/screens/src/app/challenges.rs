@@ -9,28 +9,24 @@ impl App {
     /// Lists the built-in challenges among the lessons on the screen.
     #[must_use]
     pub fn with_challenges(mut self) -> Self {
-        self.screens.panes.lesson.list_challenges(&self.own_challenges);
+        self.screens.panes.lesson.list_challenges(&self.context.settings.own_challenges);
         self.settle();
         self
     }
 
-    /// Returns the challenges from files, each with its name.
-    pub fn own_challenges(&self) -> &[(String, Challenge)] {
-        &self.own_challenges
-    }
-
     /// Adds a challenge from a file, in place of an earlier one with the same name.
     pub fn add_challenge(&mut self, name: String, challenge: Challenge) {
-        match self.own_challenges.iter_mut().find(|(own, _)| *own == name) {
+        let listed = &mut self.context.settings.own_challenges;
+        match listed.iter_mut().find(|(own, _)| *own == name) {
             Some((_, earlier)) => *earlier = challenge,
-            None => self.own_challenges.push((name, challenge)),
+            None => listed.push((name, challenge)),
         }
     }
 
     /// Returns the name of the challenge that a word means, in capital or small letters.
     pub fn find_challenge(&self, word: &str) -> Option<&str> {
-        let own = position_of(&self.own_challenges, word)
-            .map(|index| self.own_challenges[index].0.as_str());
+        let listed = &self.context.settings.own_challenges;
+        let own = position_of(listed, word).map(|index| listed[index].0.as_str());
         let mut built_in = CHALLENGES.iter().map(|source| source.name);
         own.or_else(|| built_in.find(|name| name.eq_ignore_ascii_case(word)))
     }

@@ -175,7 +175,7 @@ impl App {
             }
             Action::Again => self.screens.panes.lesson.start_again(cx),
             Action::Onward(wanted) => self.go_onward(wanted)?,
-            Action::HandIn => self.hand_in()?,
+            Action::HandIn => cx.feedback.effects.push(UiEffect::HandIn),
             Action::Save(save) => cx.feedback.effects.push(UiEffect::Save(save)),
             Action::Export(export) => cx.feedback.effects.push(UiEffect::Export(export)),
             Action::Demo => self.demo()?,
@@ -293,7 +293,7 @@ impl App {
 
     fn enlarge(&mut self, pane: PaneId) -> Result<(), String> {
         self.leave_list();
-        if self.screens.enlarge(pane, None, &self.context) {
+        if self.screens.enlarge(pane, &self.context) {
             return Ok(());
         }
         let name = self.screens.panes.get(pane).titles()[0].to_lowercase();

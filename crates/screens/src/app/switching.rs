@@ -44,7 +44,7 @@ impl App {
         let was_presenting = to.settings.presenting;
         to.settings.adopt(&from.settings);
         // A page opens on the stage, which is no wish of the user about the lessons.
-        if to.front_end().is_embedded() {
+        if to.front_end().is_in_browser() {
             to.settings.presenting = was_presenting;
         }
         (to.area, to.clock) = (from.area, from.clock);
@@ -62,7 +62,7 @@ impl App {
 
     /// Returns a side for another cluster, which has no events yet.
     fn new_side(&self, config: ClusterConfig) -> Box<Side> {
-        let context = self.context.sibling(config, self.context.settings.for_other_cluster());
+        let context = Context::new(config, self.context.settings.for_other_cluster());
         Box::new(Side { context, screens: Screens::default(), is_at_prompt: true })
     }
 
@@ -83,10 +83,10 @@ impl App {
             let way_back = self.way_here();
             self.show_side(self.new_side(ClusterConfig::new(self.context.view.config.replicas())));
             self.context.way_back = Some(way_back);
-            self.context.settings.presenting &= !self.context.front_end().is_embedded();
+            self.context.settings.presenting &= !self.context.front_end().is_in_browser();
         }
         self.screens.panes.lesson.choose_built_in(chosen, &mut self.context);
-        self.screens.panes.lesson.list_challenges(&self.own_challenges);
+        self.screens.panes.lesson.list_challenges(&self.context.settings.own_challenges);
     }
 
     fn way_here(&self) -> WayBack {
@@ -219,10 +219,9 @@ impl App {
     /// Returns the monitor that plays the demo on the cluster that [`UiEffect::Demo`] has requested.
     #[must_use]
     pub fn demo_beside(&self, config: ClusterConfig) -> Self {
-        let mut demo =
-            Self::of(self.context.sibling(config, self.context.settings.for_other_cluster()));
+        let mut demo = Self::of(Context::new(config, self.context.settings.for_other_cluster()));
         demo.mode = Mode::Prompt;
-        demo.context.settings.presenting |= self.context.front_end().is_embedded();
+        demo.context.settings.presenting |= self.context.front_end().is_in_browser();
         demo.context.way_back = Some(self.way_here());
         demo.context.start_demo();
         demo

@@ -3,10 +3,10 @@
 use std::mem;
 
 use crate::app::App;
-use crate::app::stored_wins::{Win, WinStore, Wins};
 use crate::context::Severity;
 use crate::context::challenge::progress_key;
 use crate::effect::UiEffect;
+use crate::wins::{Win, Wins};
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::token;
@@ -14,11 +14,6 @@ use epaxos_core::timeline::link::{self, LinkedLesson};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 impl App {
-    /// Lets `hand in` add the wins of other monitors, and write a file.
-    pub fn set_win_store(&mut self, store: Box<dyn WinStore>) {
-        self.win_store = Some(store);
-    }
-
     /// Takes over the wins that the front end has stored.
     pub fn add_wins(&mut self, wins: Wins) {
         for win in wins.0.values() {
@@ -29,9 +24,9 @@ impl App {
         self.wins.add(wins);
     }
 
-    /// Returns the wins since the last call, which the front end should store at once.
-    pub fn take_new_wins(&mut self) -> Option<Wins> {
-        (!self.new_wins.0.is_empty()).then(|| mem::take(&mut self.new_wins))
+    /// Returns the effect that stores the wins since the last call.
+    pub(crate) fn store_new_wins(&mut self) -> Option<UiEffect> {
+        (!self.new_wins.0.is_empty()).then(|| UiEffect::StoreWins(mem::take(&mut self.new_wins)))
     }
 
     pub(crate) fn wins(&self) -> &Wins {
@@ -57,11 +52,14 @@ impl App {
     }
 
     /// Writes all wins to a file. Returns what the user must know beside their text.
-    pub(crate) fn write_wins(&mut self) -> Result<Vec<String>, String> {
-        let missing = match self.win_store.as_ref().map(|store| store.load()).transpose() {
+    pub(crate) fn write_wins(
+        &mut self,
+        stored: Result<Wins, String>,
+        write_file: impl FnOnce(&str) -> Result<String, String>,
+    ) -> Result<Vec<String>, String> {
+        let missing = match stored {
             Ok(stored) => {
-                self.add_wins(stored.unwrap_or_default());
-                self.add_wins(self.new_wins.clone());
+                self.add_wins(stored);
                 self.unstored_wins()
             }
             Err(reason) => Some(format!("Your stored wins are missing: {reason}")),
@@ -70,27 +68,35 @@ impl App {
             let none = "you have not won a challenge yet; learn lists them";
             return Err(missing.unwrap_or_else(|| none.to_owned()));
         }
-        let file = self.win_store.as_ref().map(|store| {
-            match store.write_file(&format!("{}\n", self.wins)) {
-                Ok(file) => format!("Hand in this text, or the file {file}"),
-                Err(reason) => format!("Copy this text, since it has no file: {reason}"),
-            }
-        });
-        Ok(file.into_iter().chain(missing).collect())
+        let file = match write_file(&format!("{}\n", self.wins)) {
+            Ok(file) => format!("Hand in this text, or the file {file}"),
+            Err(reason) => format!("Copy this text, since it has no file: {reason}"),
+        };
+        Ok([file].into_iter().chain(missing).collect())
     }
 
-    /// Writes, copies and shows all wins as one text. A terminal may ignore the request to copy.
-    pub(super) fn hand_in(&mut self) -> Result<(), String> {
-        let mut lines = self.write_wins()?;
-        let text = self.wins.to_string();
-        lines.extend((!lines.is_empty()).then(String::new));
-        lines.extend(text.lines().map(str::to_owned));
-        let title = format!("For your teacher: {}", counted(self.wins.0.len(), "win"));
-        let feedback = &mut self.context.feedback;
-        feedback.message = None;
-        feedback.output = Some((title, lines));
-        feedback.effects.push(UiEffect::Copy(text));
-        Ok(())
+    /// Completes [`UiEffect::HandIn`]: shows the wins of all monitors as one text, and returns that to copy.
+    /// `write_file` writes it to a file, and returns the name. Errors are sentences for the user.
+    pub fn hand_in(
+        &mut self,
+        stored: Result<Wins, String>,
+        write_file: impl FnOnce(&str) -> Result<String, String>,
+    ) -> Option<String> {
+        let written = self.write_wins(stored, write_file);
+        let text = written.is_ok().then(|| self.wins.to_string());
+        match written {
+            Ok(mut lines) => {
+                lines.push(String::new());
+                lines.extend(text.iter().flat_map(|text| text.lines()).map(str::to_owned));
+                let title = format!("For your teacher: {}", counted(self.wins.0.len(), "win"));
+                self.context.feedback.message = None;
+                self.context.feedback.output = Some((title, lines));
+                self.context.feedback.revision += 1;
+            }
+            Err(sentence) => self.context.notify(sentence, Severity::Bad),
+        }
+        self.settle();
+        text
     }
 
     /// Names the challenges of which an earlier release has stored only the number of moves.

@@ -38,7 +38,7 @@ impl Context {
         // Without a running search, there is nothing to cancel.
         self.cancel().ok();
         let config = ClusterConfig { endpoints: Vec::new(), ..config };
-        let mut fresh = self.sibling(config.clone(), self.settings.clone());
+        let mut fresh = Context::new(config.clone(), self.settings.clone());
         (fresh.area, fresh.clock, fresh.way_back) = (self.area, self.clock, self.way_back);
         fresh.timeline.switches = self.timeline.switches + 1;
         fresh.feedback.effects = std::mem::take(&mut self.feedback.effects);

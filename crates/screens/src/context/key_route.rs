@@ -32,8 +32,6 @@ pub(crate) struct WindowAtPrompt {
     pub context: KeyContext,
     /// Whether Up moves in the window, and does not recall the last line.
     pub takes_up: bool,
-    /// Whether it gets all its keys while the line is empty, because a program may press them.
-    pub takes_all: bool,
 }
 
 /// Ends the input at an empty prompt, as in a shell. In a line, it deletes a character.
@@ -52,7 +50,6 @@ impl KeyRoute {
         let takes_it = match event.code {
             KeyCode::PageUp | KeyCode::PageDown | KeyCode::Esc => true,
             _ if self.holder != KeyHolder::EmptyPrompt => false,
-            _ if window.takes_all => settings.command(key, &[window.context]).is_some(),
             _ if key.is_text() => false,
             _ => command != UiCommand::Go(Movement::Up) || window.takes_up,
         };

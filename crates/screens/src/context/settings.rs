@@ -8,6 +8,7 @@ use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
 use crate::shell::front_end::FrontEnd;
 use crate::theme::Theme;
+use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 
 /// The settings of the monitor. They survive everything that the user does with the cluster.
@@ -42,15 +43,15 @@ pub struct MonitorSettings {
     pub lessons: BTreeMap<String, LessonProgress>,
     /// Whether the monitor saves its run when it ends.
     pub saves_runs: bool,
-    /// Whether a person types, so that the monitor must tell keys from text that was meant for the
-    /// prompt. This needs the [`Context::clock`](crate::context::Context::clock).
-    pub guards_keys: bool,
-    /// Whether the monitor is a web page. Its cluster is then simulated, in slow motion.
-    pub is_in_browser: bool,
+    /// What shows the monitor. Where a person types, the monitor tells keys from text that was meant for the prompt,
+    /// which needs the [`Context::clock`](crate::context::Context::clock).
+    pub front_end: FrontEnd,
     /// Whether messages stand on their links, and do not travel along them.
     pub reduces_motion: bool,
     /// The lessons that follow the built-in ones in the list, each with its name.
     pub own_lessons: Vec<(String, Lesson)>,
+    /// The same for challenges.
+    pub own_challenges: Vec<(String, Challenge)>,
 }
 
 /// How far the user has come in a lesson.
@@ -97,18 +98,17 @@ impl MonitorSettings {
             has_lessons: false,
             lessons: BTreeMap::new(),
             saves_runs: false,
-            guards_keys: false,
-            is_in_browser: false,
+            front_end: FrontEnd::Headless,
             reduces_motion: false,
             own_lessons: Vec::new(),
+            own_challenges: Vec::new(),
         }
     }
 
     /// Creates the settings of a web page. It leaves function keys and Ctrl with a letter to the browser.
     pub fn in_browser(theme: Theme, keys: KeyBindings) -> Self {
         let keys = keys.for_browser(|command| FrontEnd::Page.offers_key(command));
-        let (starts_clusters, guards_keys, is_in_browser) = (true, true, true);
-        Self { starts_clusters, guards_keys, is_in_browser, ..Self::new(theme, keys) }
+        Self { starts_clusters: true, front_end: FrontEnd::Page, ..Self::new(theme, keys) }
     }
 
     /// Returns the index of the lesson with this number or name, as the list has it.

@@ -106,7 +106,7 @@ pub fn next_steps(cx: &Context) -> Vec<Offer> {
     let remedy = situation::remedy(cx);
     let mut steps = Vec::from_iter(remedy.as_deref().or(experiment).map(suggest));
     // A terminal has these on its first screen. A web page needs them as buttons.
-    if cx.front_end().is_embedded() {
+    if cx.front_end().is_in_browser() {
         steps.push(suggest("learn"));
         steps.extend((!cx.settings.presenting).then(|| cx.offer(UiCommand::Present, "stage")));
     }

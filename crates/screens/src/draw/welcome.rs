@@ -31,7 +31,7 @@ pub(crate) fn is_due(cx: &Context) -> bool {
         && cx.showing() == Showing::Live
         && cx.failed_test.is_none()
         && !cx.is_read_only()
-        && !cx.front_end().is_embedded()
+        && !cx.front_end().is_in_browser()
 }
 
 /// Draws the introduction, and below it as many invitations as fit.

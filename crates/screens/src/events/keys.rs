@@ -95,10 +95,9 @@ fn execute(app: &mut App, command: UiCommand) {
 /// Processes a character of a person, who may mean it as a key or as text.
 fn on_character(app: &mut App, character: char, at: Duration) {
     let event = KeyEvent::new(KeyCode::Char(character), KeyModifiers::NONE);
-    let names = if app.context.front_end().is_driven() { Names::Usual } else { Names::All };
     while let Some(word) = app.guard.word {
         let text = word.followed_by(character);
-        if word.has_ended(at) || !names.begin_with(&text) {
+        if word.has_ended(at) || !Names::All.begin_with(&text) {
             end_word(app);
         } else if word.held.is_some()
             || Names::Usual.begin_with(&text) && !is_key_of_lesson(app, &event)
@@ -114,7 +113,7 @@ fn on_character(app: &mut App, character: char, at: Duration) {
         return return_taken_letter(app);
     }
     app.guard.taken_letter = app.is_at_empty_prompt().then_some(character);
-    let begins_name = names.begin_with(character.encode_utf8(&mut [0; 4]));
+    let begins_name = Names::All.begin_with(character.encode_utf8(&mut [0; 4]));
     let command = bound_command(app, &event);
     let risk = command.map_or(Risk::None, |command| risk(app, command));
     let stroke = Stroke { character, at, command, risk, begins_name };
@@ -209,9 +208,6 @@ fn is_escape_and_key(app: &App, event: KeyEvent) -> bool {
     }
     let Some(line) = app.edited_line() else { return true };
     let edits = Edit::of(event).is_some();
-    if app.context.front_end().is_driven() {
-        return !edits || app.is_at_empty_prompt();
-    }
     // A shell has more such keys than the prompt, and none of them may reach the panes.
     !edits && (line.text().is_empty() || line.is_selected() || app.mode != Mode::Prompt)
 }

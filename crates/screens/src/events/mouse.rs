@@ -132,7 +132,8 @@ fn click(app: &mut App, at: Position) {
         // A whole column of the logs stands for its replica.
         let is_on_log = pane == PaneId::Logs && layout.place(pane, pane).rows(0).contains(at);
         if (item.is_some() || is_on_log)
-            && let Some(Thing::Replica(id)) = app.screens.pane(pane).selected_thing(&app.context)
+            && let Some(Thing::Replica(id)) =
+                app.screens.panes.get(pane).selected_thing(&app.context)
             && app.context.view.replica(id).serves(id)
         {
             app.context.selection.target = id;

@@ -12,14 +12,8 @@ use crate::outline::Region;
 use crate::overlay::Overlay;
 use crate::prompt::Prompt;
 use crate::screen_event::ScreenEvent;
-use crate::shell::front_end::FrontEnd;
 
 impl App {
-    /// Gives all cells to the panes. The front end shows the rest of the screen from its outline.
-    pub fn embed(&mut self) {
-        self.announce(FrontEnd::Page);
-    }
-
     /// Performs an offer of a region. The demo goes on if the offer belongs to the player, or to a window.
     pub fn press(&mut self, region: Region, offer: &Offer) {
         if self.context.is_in_demo()

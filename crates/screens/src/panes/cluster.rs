@@ -133,7 +133,7 @@ impl Pane for ClusterPane {
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
         let map = Map::of(&self.places, place.rows(0), cx);
         let markers = self.markers(&map, cx);
-        let clicked = if cx.front_end().is_embedded() {
+        let clicked = if cx.front_end().is_in_browser() {
             discs::at(at, &map, &discs::of(&map, &markers, cx))
         } else {
             let labels = labels::of(&map, &markers, &self.border, cx);

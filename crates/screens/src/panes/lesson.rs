@@ -176,7 +176,7 @@ impl LessonPane {
         let mut active = ActiveLesson::new(index, entry.lesson.clone())?;
         let progress = cx.settings.lessons.get(&entry.lesson.title);
         let page =
-            progress.map_or(0, |progress| active.resume(progress, cx.front_end().is_embedded()));
+            progress.map_or(0, |progress| active.resume(progress, cx.front_end().is_in_browser()));
         cx.open_cluster(active.lesson.config.clone());
         (lessons.active, lessons.listing) = (Some(active), false);
         lessons.select(Row::Lesson(index));

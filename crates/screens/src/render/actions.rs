@@ -20,7 +20,7 @@ pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
     if !is_shown || app.overlay.is_some() || cx.is_read_only() {
         return None;
     }
-    let thing = app.screens.pane(app.screens.focused(cx)).selected_thing(cx)?;
+    let thing = app.screens.panes.get(app.screens.focused(cx)).selected_thing(cx)?;
     let (name, mut offers) = things::offers(thing, cx);
     // At the prompt, the way to a key of the panes is longer than a click.
     offers.iter_mut().filter(|offer| offer.keys.len() > 1).for_each(|offer| offer.keys.clear());

@@ -36,7 +36,7 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
     let is_first_screen = cx.view.log.is_empty() && welcome::is_due(cx);
-    let has_name = is_first_screen || (wide && !cx.front_end().is_embedded());
+    let has_name = is_first_screen || (wide && !cx.front_end().is_in_browser());
     let name = if has_name { " epaxos-tui " } else { "" };
     let size = format!(" {}", counted(cx.view.quorums().replicas(), "replica"));
     let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
@@ -521,7 +521,7 @@ fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
         (screen, tab)
     };
     let is_offered = |screen| cx.front_end().offers_key(UiCommand::Show(screen));
-    let numbered: Vec<_> = (1..).zip(Screen::ALL).filter(|(_, it)| is_offered(*it)).collect();
+    let numbered: Vec<_> = (1..).zip(Screen::TABS).filter(|(_, it)| is_offered(*it)).collect();
     let mut tabs: Vec<_> = numbered.iter().copied().map(tab).collect();
     if !cx.settings.has_lessons {
         return tabs;

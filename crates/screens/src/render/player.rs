@@ -124,7 +124,7 @@ pub(super) fn render_track(frame: &mut Frame, row: Rect, cx: &Context) {
 
 /// Returns the cells of the timeline. A web page has the controls as buttons.
 pub(crate) fn track(row: Rect, cx: &Context) -> Rect {
-    if cx.front_end().is_embedded() {
+    if cx.front_end().is_in_browser() {
         return row;
     }
     let x = Control::Faster.area(row).right() + 1;
@@ -135,7 +135,7 @@ pub(crate) fn track(row: Rect, cx: &Context) -> Rect {
 pub(crate) fn command_at(at: Position, app: &App) -> Option<UiCommand> {
     let row = app.screens.layout(&app.context).timeline;
     let control = Control::ALL.into_iter().find(|control| control.area(row).contains(at))?;
-    (!app.context.front_end().is_embedded()).then(|| control.command(app))
+    (!app.context.front_end().is_in_browser()).then(|| control.command(app))
 }
 
 fn speed(cx: &Context, columns: usize) -> String {

@@ -1,7 +1,7 @@
 //! The positions of all parts of the screen. Drawing, paging and the mouse use the same layout,
 //! which depends only on the size and on the visible panes.
 
-pub(super) mod lesson;
+mod lesson;
 mod overview;
 mod page;
 mod request;
@@ -11,11 +11,11 @@ use ratatui::layout::{Position, Rect};
 
 use crate::area::{SizeClass, split, take_bottom, take_top};
 use crate::pane::{Placement, ShownElsewhere};
-use crate::screens::layout::lesson::{LessonNeeds, lesson_panes};
+use crate::screens::layout::lesson::lesson_panes;
 use crate::screens::layout::request::Panes;
 
 use crate::ids::{PaneId, Screen};
-pub use crate::screens::layout::request::LayoutRequest;
+pub(super) use crate::screens::layout::request::{LayoutRequest, LessonNeeds};
 
 /// The areas of the screen. A part that is not visible has an empty area.
 #[derive(Clone, Debug)]
@@ -41,13 +41,9 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Computes the layout of `area`, for the displayed step of a lesson, and for the words below the panes.
-    pub(super) fn with_needs(
-        area: Rect,
-        request: LayoutRequest,
-        lesson: LessonNeeds,
-        words: Words,
-    ) -> Self {
+    /// Computes the layout of `area`.
+    pub(super) fn of(area: Rect, request: LayoutRequest) -> Self {
+        let lesson = request.lesson;
         let size = size_class(area.width, area.height);
         let mut rest = area;
         let header = take_top(&mut rest, 1);
@@ -58,7 +54,7 @@ impl Layout {
         // Below the prompt, neither a long message nor a window can move or cover the player.
         let timeline = take_bottom(&mut rest, 1);
         let prompt = take_bottom(&mut rest, 1);
-        let Words { narration, message } = words;
+        let LayoutRequest { narration_rows: narration, message_rows: message, .. } = request;
         // The usual sentences have their rows even while there are none, so that the panes keep their size.
         let reserved = if is_overview && !is_stage && size == SizeClass::Compact {
             2
@@ -69,7 +65,7 @@ impl Layout {
         let needed = if lesson.is_challenge { message } else { narration + message };
         let mut usual = rest;
         take_bottom(&mut usual, reserved);
-        let (order, mut panes) = panes_of(usual, size, request, lesson);
+        let (order, mut panes) = panes_of(usual, size, request);
         // A longer sentence shortens only the lowest panes, so that the others do not move.
         let message = take_bottom(&mut rest, reserved.max(needed));
         for (_, pane) in &mut panes {
@@ -80,7 +76,7 @@ impl Layout {
 
     /// Computes the layout for a web page, which shows the words and offers outside of `area`. A phone may
     /// be narrower than any terminal.
-    pub(super) fn of_panes(area: Rect, request: LayoutRequest, lesson: LessonNeeds) -> Self {
+    pub(super) fn of_panes(area: Rect, request: LayoutRequest) -> Self {
         let height = area.height.saturating_add(ROWS_OF_WORDS);
         let size = size_class(area.width.max(MIN_WIDTH), height.max(MIN_HEIGHT));
         let mut rest = area;
@@ -89,8 +85,8 @@ impl Layout {
             && (request.is_replay || size == SizeClass::Large && !request.presenting);
         let timeline = if has_timeline { take_bottom(&mut rest, 1) } else { Rect::ZERO };
         let (order, panes) = match request.screen {
-            Screen::Lesson => page::lesson_panes(rest, request, lesson),
-            _ => panes_of(rest, size, request, lesson),
+            Screen::Lesson => page::lesson_panes(rest, request),
+            _ => panes_of(rest, size, request),
         };
         let [tabs, message, prompt, hints] = [Rect::ZERO; 4];
         Self { size, header, tabs, panes, order, timeline, message, prompt, hints }
@@ -125,13 +121,6 @@ impl Layout {
     }
 }
 
-/// The numbers of rows between the panes and the prompt.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Words {
-    pub narration: u16,
-    pub message: u16,
-}
-
 /// Returns the rows of the narration in presentation mode.
 pub(super) fn narration_rows(area: Rect, screen: Screen) -> u16 {
     match (screen, size_class(area.width, area.height)) {
@@ -155,7 +144,7 @@ pub(super) fn size_class(width: u16, height: u16) -> SizeClass {
     }
 }
 
-fn panes_of(area: Rect, size: SizeClass, request: LayoutRequest, lesson: LessonNeeds) -> Panes {
+fn panes_of(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     match request.screen {
         Screen::Overview if request.presenting => stage::panes(area, size, request),
         Screen::Overview => overview::panes(area, size, request),
@@ -163,10 +152,10 @@ fn panes_of(area: Rect, size: SizeClass, request: LayoutRequest, lesson: LessonN
         Screen::Graph => graph_panes(area, size, request),
         Screen::Metrics => metrics_panes(area, size, request),
         Screen::Store => store_panes(area, size, request),
-        Screen::Log => (&[PaneId::Log][..], vec![(PaneId::Log, area)]),
+        Screen::Debug => (&[PaneId::Debug][..], vec![(PaneId::Debug, area)]),
         Screen::Faults => (&[PaneId::Faults][..], vec![(PaneId::Faults, area)]),
         Screen::Checks => (&[PaneId::Checks][..], vec![(PaneId::Checks, area)]),
-        Screen::Lesson => lesson_panes(area, size, request, lesson),
+        Screen::Lesson => lesson_panes(area, size, request),
     }
 }
 

@@ -9,20 +9,19 @@ use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::offers;
 use crate::ids::{PaneId, Screen};
-use crate::screens::{BoxedPane, Screens};
+use crate::screens::Screens;
 
 impl Screens {
-    /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does. An `added`
-    /// pane takes its place. Returns false if no screen has it.
-    pub(crate) fn enlarge(&mut self, pane: PaneId, added: Option<BoxedPane>, cx: &Context) -> bool {
+    /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does.
+    /// Returns false if no screen has it.
+    pub(crate) fn enlarge(&mut self, pane: PaneId, cx: &Context) -> bool {
         let here = self.shown;
-        for screen in [here].into_iter().chain(Screen::ALL) {
+        for screen in [here].into_iter().chain(Screen::TABS) {
             self.shown = screen;
-            let is_offered = screen != Screen::Log || !cx.front_end().is_in_browser();
+            let is_offered = screen != Screen::Debug || !cx.front_end().is_in_browser();
             if is_offered && self.layout(cx).order.contains(&pane) {
                 self.focus_on(pane);
                 self.zoomed = true;
-                self.added = added.map(|added| (pane, added));
                 return true;
             }
         }
@@ -35,7 +34,7 @@ impl Screens {
         let layout = self.layout(cx);
         let Some(pane) = layout.pane_at(at) else { return false };
         let area = layout.place(pane, pane).area;
-        let title = self.pane(pane).titles().first().map_or(0, |title| offers::columns(title));
+        let title = self.panes.get(pane).titles().first().map_or(0, |title| offers::columns(title));
         // The corner and a blank precede the title.
         let is_on_title = at.y == area.y && at.x - area.x <= title + 2;
         if !is_on_title || layout.order.len() < 2 {
@@ -72,43 +71,5 @@ impl Screens {
         frame.render_widget(Clear, cells);
         frame.render_widget(words, cells);
         offers::mark(frame, cells, [offer], cx);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::pane::{Pane, Placement};
-    use crate::{App, MonitorSettings, ScreenEvent, Theme, key_bindings, picture};
-    use epaxos_core::ClusterConfig;
-
-    struct Size;
-
-    impl Pane for Size {
-        fn titles(&self) -> &'static [&'static str] {
-            &["Size"]
-        }
-
-        fn render(&self, frame: &mut ratatui::Frame, place: Placement, cx: &Context) {
-            frame.render_widget(format!("a cluster of {}", cx.replicas()), place.area);
-        }
-    }
-
-    #[test]
-    fn an_added_pane_takes_the_place_of_a_released_one_until_escape() {
-        let settings = MonitorSettings::new(Theme::Dark, key_bindings());
-        let mut app = App::new(ClusterConfig::new(3), settings);
-        app.update(ScreenEvent::Resize(80, 24));
-        let shown = |app: &App| {
-            let screen = picture::text(&picture::of(app));
-            ["a cluster of 3", "┌ Clients"].map(|words| screen.contains(words))
-        };
-        assert!(app.screens.enlarge(PaneId::Clients, Some(Box::new(Size)), &app.context));
-        assert_eq!(shown(&app), [true, false]);
-        // The first one ends the enlargement.
-        app.update(ScreenEvent::Execute(UiCommand::Back));
-        assert_eq!(shown(&app), [true, false]);
-        app.update(ScreenEvent::Execute(UiCommand::Back));
-        assert_eq!(shown(&app), [false, true]);
     }
 }

@@ -12,16 +12,12 @@ use crate::shell::row::{Needs, Row};
 pub enum FrontEnd {
     /// A person at a terminal.
     Terminal,
-    /// A terminal in which a program may press the keys.
-    DrivenTerminal,
     /// A program that sends events to the app. Each key acts at once.
     Headless,
     /// A script whose pictures must not depend on the clock.
     Film,
     /// A web page. Only the panes are cells, and the page shows the rest from the outline.
     Page,
-    /// A web page that draws the whole screen in cells.
-    PageOfCells,
     /// Lines of text for a person.
     Plain,
     /// Lines of text from a pipe or a file.
@@ -29,36 +25,26 @@ pub enum FrontEnd {
 }
 
 impl FrontEnd {
-    pub fn has_screen(self) -> bool {
+    pub(crate) fn has_screen(self) -> bool {
         !matches!(self, Self::Plain | Self::Pipe)
     }
 
-    pub fn is_in_browser(self) -> bool {
-        matches!(self, Self::Page | Self::PageOfCells)
-    }
-
-    /// Whether the area has only the panes.
-    pub fn is_embedded(self) -> bool {
+    pub(crate) fn is_in_browser(self) -> bool {
         self == Self::Page
     }
 
     /// Whether the monitor must tell keys from text that was meant for the prompt.
-    pub fn guards_keys(self) -> bool {
-        matches!(self, Self::Terminal | Self::DrivenTerminal) || self.is_in_browser()
-    }
-
-    /// Whether a program may press the keys, and not a person.
-    pub fn is_driven(self) -> bool {
-        matches!(self, Self::DrivenTerminal | Self::Headless | Self::Film)
+    pub(crate) fn guards_keys(self) -> bool {
+        matches!(self, Self::Terminal | Self::Page)
     }
 
     /// Whether time passes in a branch only with `sleep`.
-    pub fn has_script_time(self) -> bool {
+    pub(crate) fn has_script_time(self) -> bool {
         self == Self::Film || !self.has_screen()
     }
 
     /// Whether it can execute a command.
-    pub fn offers(self, row: &Row) -> bool {
+    pub(crate) fn offers(self, row: &Row) -> bool {
         match row.needs {
             Needs::Nothing => true,
             Needs::Screen => self.has_screen(),
@@ -69,12 +55,12 @@ impl FrontEnd {
     }
 
     /// Whether it can execute the command of a key.
-    pub fn offers_key(self, command: UiCommand) -> bool {
+    pub(crate) fn offers_key(self, command: UiCommand) -> bool {
         self.offers(Row::of_key(command))
     }
 
     /// Returns the names of the commands that it cannot execute.
-    pub fn withheld(self) -> &'static [&'static str] {
+    pub(crate) fn withheld(self) -> &'static [&'static str] {
         static NAMES: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| {
             let withheld_by = |front: &FrontEnd| {
                 Row::all().filter(|row| !front.offers(row)).map(Row::name).collect()

@@ -99,7 +99,7 @@ pub fn screen(line: &mut Arguments) -> Read {
         "lesson" => Some(Action::Enlarge(PaneId::Lesson)),
         name => Row::named(name).and_then(Row::view),
     };
-    view.ok_or_else(|| unknown("screen", name, &Screen::ALL.map(|own| own.name().to_lowercase())))
+    view.ok_or_else(|| unknown("screen", name, &Screen::TABS.map(|own| own.name().to_lowercase())))
 }
 
 pub fn theme(line: &mut Arguments) -> Read {

@@ -278,7 +278,7 @@ pub fn topology(line: &BegunLine) -> Vec<String> {
 }
 
 pub fn screen(line: &BegunLine) -> Vec<String> {
-    let names = Screen::ALL.into_iter().map(|screen| screen.name().to_lowercase());
+    let names = Screen::TABS.into_iter().map(|screen| screen.name().to_lowercase());
     line.first_of(names.filter(|name| !line.known.withheld.contains(&name.as_str())))
 }
 

@@ -287,7 +287,7 @@ const VIEWS: &[Row] = &[
     anywhere("graph").also(&["dependency graph"]).key_named("show-graph", Key::Show(Screen::Graph)),
     anywhere("metrics").key_named("show-metrics", Key::Show(Screen::Metrics)),
     on_screen("store").key_named("show-store", Key::Show(Screen::Store)),
-    in_terminal("debug").key_named("show-log", Key::Show(Screen::Log)),
+    in_terminal("debug").key_named("show-log", Key::Show(Screen::Debug)),
     on_screen("faults").key_named("show-faults", Key::Show(Screen::Faults)),
     on_screen("checks").key_named("show-checks", Key::Show(Screen::Checks)),
     on_screen("next-pane").key(Key::FocusNext).also(&["next pane"]),
@@ -359,7 +359,7 @@ const PANES: &[Row] = &[
         .means(|| Action::Enlarge(PaneId::Clients)),
     in_terminal("debug log")
         .about("", "Show the log of this program")
-        .means(|| Action::Enlarge(PaneId::Log)),
+        .means(|| Action::Enlarge(PaneId::Debug)),
 ];
 
 const DIAGRAMS: &[Row] = &[

@@ -166,6 +166,10 @@ fn a_win_with_a_rule_off_is_repeated_with_the_real_rule() {
     assert_eq!((user.shown(), best(&user, "A stale read")), (Screen::Lesson, Some(5)));
     assert_shows(&user, "The linearizability check fails");
     assert_shows(&user, "The visibility check fails: R2.0 and R0.0 both access x");
+    let stored = user.effects.pop();
+    assert!(
+        matches!(stored, Some(UiEffect::StoreWins(wins)) if wins.to_string().starts_with("stale-read"))
+    );
     click(&mut user, "copy to hand in");
     assert_shows(&user, "For your teacher: 1 win");
     let copied = user.effects.pop();
@@ -282,7 +286,8 @@ fn an_own_last_move_in_the_solution_is_no_win() {
     user.press("H H H n n n");
     enter(&mut user, "deliver to=R0");
     assert_shows(&user, "Solved in 4 moves, but by the solution.");
-    assert_eq!((best(&user, "Four deliveries"), user.app.take_new_wins()), (None, None));
+    assert_eq!(best(&user, "Four deliveries"), None);
+    assert!(!user.effects.iter().any(|effect| matches!(effect, UiEffect::StoreWins(_))));
     enter(&mut user, "hand in");
     assert_shows(&user, "you have not won a challenge yet");
 }

@@ -195,7 +195,7 @@ fn command_names_are_completed_listed_and_explained() {
 fn pasted_lines_may_contain_screen_commands() {
     let mut user = User::new(LARGE);
     user.send(ScreenEvent::Paste("put x 1\rscreen log\rput x 2\r".to_owned()));
-    assert_eq!(user.shown(), Screen::Log);
+    assert_eq!(user.shown(), Screen::Debug);
     assert_eq!(user.cluster.view().total().proposals, 2);
 }
 

@@ -1,6 +1,7 @@
 //! The step of a lesson plays on the cluster, with the controls of the player.
 
 use epaxos_core::lesson::BUILT_IN;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::picture;
 use serde_json::{Value, json};
 
@@ -82,7 +83,7 @@ fn a_step_pauses_goes_on_step_by_step_and_plays_again_without_a_branch() {
 #[test]
 fn enter_only_finishes_a_step_and_a_command_acts_on_its_result() {
     let mut viewer = begin(SMALL);
-    viewer.user.app.context.settings.guards_keys = true;
+    viewer.user.app.context.settings.front_end = FrontEnd::Terminal;
     viewer.press("Enter");
     assert_eq!((page(&viewer), steps(&viewer), is_playing(&viewer)), (1, 6, false));
     viewer.press("Enter");

@@ -4,6 +4,7 @@ use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::timeline::link::LinkedLesson;
 use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::command::UiCommand;
 use epaxos_screens::offer::Offer;
 use epaxos_screens::outline::{Outline, Region};
@@ -18,7 +19,6 @@ use crate::viewer::Viewer;
 fn visitor() -> User {
     let mut user = User::new((80, 20));
     user.app.context.settings = MonitorSettings::in_browser(Theme::Dark, key_bindings());
-    user.app.embed();
     user
 }
 
@@ -164,7 +164,7 @@ fn long_random_controls_work_at_every_size() {
 #[test]
 fn the_demo_shows_at_most_four_words_for_each_second() {
     let mut viewer = Viewer::new(5, (48, 20), &[]);
-    viewer.user.app.embed();
+    viewer.user.app.context.settings.front_end = FrontEnd::Page;
     viewer.user.app.context.start_demo();
     let mut shown = Vec::new();
     for _ in 0..330 {
@@ -192,7 +192,7 @@ fn the_demo_shows_at_most_four_words_for_each_second() {
 fn a_visitor_who_steps_reads_what_the_next_timer_will_do() {
     let mut viewer =
         Viewer::new(5, (80, 20), &["pause", "put x 1 @R1", "step", "crash R1", "step all"]);
-    viewer.user.app.embed();
+    viewer.user.app.context.settings.front_end = FrontEnd::Page;
     viewer.glance();
     let narration = texts(&viewer.user, Region::Narration).join(" ");
     assert!(narration.contains(" recovers R1.0 in "), "{narration}");

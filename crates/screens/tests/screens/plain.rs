@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use epaxos_core::control::request::Report;
 use epaxos_core::lesson::Lesson;
+use epaxos_core::script::session::ScriptRequest;
 use epaxos_screens::{App, MonitorSettings, PlainMonitor, Theme, key_bindings};
+use epaxos_screens::{UiEffect, Wins};
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::shell::FIVE;
@@ -30,12 +32,22 @@ impl Lines {
         let mut said = Vec::new();
         for line in lines.split("; ") {
             self.monitor.enter(Some(line));
-            let (at_once, requests) = self.monitor.take();
-            for report in requests.iter().flat_map(|request| self.cluster.serve(request)) {
-                self.monitor.report(report);
+            for effect in self.monitor.take_effects() {
+                match effect {
+                    UiEffect::Request(request) => {
+                        self.cluster
+                            .serve(&request)
+                            .into_iter()
+                            .for_each(|report| self.monitor.report(report));
+                    }
+                    UiEffect::HandIn => {
+                        self.monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()))
+                    }
+                    _ => {}
+                }
             }
             self.wait();
-            said.extend(at_once.into_iter().chain(self.monitor.take().0));
+            said.extend(self.monitor.take_lines());
         }
         said.join("\n")
     }
@@ -59,6 +71,12 @@ fn pipe() -> Lines {
     let mut user = Lines::new(PlainMonitor::for_pipe);
     user.cluster.settles = false;
     user
+}
+
+fn requests(monitor: &mut PlainMonitor) -> Vec<ScriptRequest> {
+    let request =
+        |effect| if let UiEffect::Request(request) = effect { Some(request) } else { None };
+    monitor.take_effects().into_iter().filter_map(request).collect()
 }
 
 #[test]
@@ -111,7 +129,7 @@ fn a_person_types_on_in_slow_motion_and_the_end_waits_for_a_late_report() {
     assert!(!user.enter("slow; put x 1").contains("= ok"));
     user.monitor.enter(None);
     user.wait();
-    assert!(user.monitor.take().0.contains(&"put x 1 = ok".to_owned()));
+    assert!(user.monitor.take_lines().contains(&"put x 1 = ok".to_owned()));
 }
 
 #[test]
@@ -119,14 +137,14 @@ fn an_answer_names_its_command_although_its_step_is_late_or_skipped() {
     for (line, has_steps) in [("put x 1", true), ("batch 'put x 1'", true), ("put x 1", false)] {
         let Lines { mut monitor, mut cluster, .. } = Lines::new(PlainMonitor::for_pipe);
         monitor.enter(Some(line));
-        let mut reports = cluster.serve(&monitor.take().1[0]);
+        let mut reports = cluster.serve(&requests(&mut monitor)[0]);
         reports.retain(|report| has_steps || !matches!(report, Report::Event(_)));
         reports.sort_by_key(|report| !matches!(report, Report::Answer(_)));
         for report in reports {
             monitor.report(report);
         }
         assert!(monitor.is_ready());
-        assert_eq!(monitor.take().0.last().unwrap(), "put x 1 = ok");
+        assert_eq!(monitor.take_lines().last().unwrap(), "put x 1 = ok");
     }
 }
 
@@ -223,12 +241,12 @@ fn a_pipe_does_not_wait_for_the_proposal_of_another_monitor() {
         user.enter("partition R4");
         user.monitor.enter(Some("get x"));
         user.cluster.run(&[&format!("{other} @R4")]);
-        let requests = user.monitor.take().1;
+        let requests = requests(&mut user.monitor);
         for report in user.cluster.serve(&requests[0]) {
             user.monitor.report(report);
         }
         user.wait();
-        assert!(user.monitor.take().0.contains(&"get x = not found".to_owned()));
+        assert!(user.monitor.take_lines().contains(&"get x = not found".to_owned()));
         user.enter("answered; quit");
         assert_eq!(user.monitor.take_complaints(), [""; 0], "{other}");
     }

@@ -3,6 +3,7 @@
 use crate::scripted_cluster::ScriptedCluster;
 use epaxos_core::observe::replay_step::ReplayStep;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
 use epaxos_screens::command::UiCommand;
 use epaxos_screens::ids::PaneId;
@@ -194,7 +195,7 @@ fn a_branch_stands_still_after_a_pause_or_a_chosen_delivery() {
 #[test]
 fn a_branch_of_a_script_waits_for_sleep() {
     let mut viewer = Viewer::new(5, LARGE, &["put x 1", "goto #1"]);
-    viewer.user.app.use_script_time();
+    viewer.user.app.context.settings.front_end = FrontEnd::Film;
     viewer.enter("crash R0");
     viewer.watch(10);
     assert_eq!(viewer.user.view().recovered, 0);

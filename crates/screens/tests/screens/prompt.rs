@@ -57,21 +57,11 @@ fn output_scrolls_and_is_copied_while_the_prompt_has_the_focus() {
 }
 
 #[test]
-fn a_program_keeps_the_letters_of_a_window() {
-    let mut user = after("status");
-    user.app.expect_program();
-    user.press("y q");
-    assert!(matches!(user.effects[..], [UiEffect::Copy(_)]) && user.app.overlay.is_none());
-    assert_eq!(user.app.prompt.text(), "");
-}
-
-#[test]
-fn a_person_types_whole_lines_where_a_program_may_press_keys() {
+fn a_window_above_the_prompt_takes_no_letter_of_a_line() {
     for window in ["status", "put x 1; why R0.0"] {
         for line in ["get x", "graph", "glossary deps", "quit", "logs", "help", "lessons"] {
             for gap in [50, 3_000] {
                 let mut user = after(window);
-                user.app.expect_program();
                 for letter in line.chars() {
                     user.type_in(&letter.to_string());
                     user.wait(gap);

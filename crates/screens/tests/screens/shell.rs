@@ -2,6 +2,7 @@
 
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
 use epaxos_screens::completion::{KnownNames, candidates};
 use epaxos_screens::context::Severity;
@@ -127,7 +128,7 @@ pub fn example_in_help(name: &str) -> Option<String> {
 pub fn person(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, SMALL);
     let settings = &mut user.app.context.settings;
-    settings.guards_keys = true;
+    settings.front_end = FrontEnd::Terminal;
     settings.starts_clusters = true;
     user.wait(0);
     user.press(":");
@@ -189,7 +190,9 @@ fn outcome(mut user: User) -> String {
 fn before_example(name: &str) -> User {
     let mut user = person(ScriptedCluster::held());
     let settings = &mut user.app.context.settings;
-    settings.is_in_browser = name == "share";
+    if name == "share" {
+        settings.front_end = FrontEnd::Page;
+    }
     settings.own_lessons =
         vec![("five".to_owned(), epaxos_core::lesson::Lesson::parse(FIVE).unwrap())];
     go(&mut user, example(name).1);

@@ -88,7 +88,7 @@ fn check(user: &mut User, width: u16, height: u16) {
     let too_small = layout.size == SizeClass::None;
     for (pane, area) in layout.panes.iter().filter(|_| !too_small) {
         // The debug log has a hint below its frame.
-        let area = Rect { height: area.height - u16::from(*pane == PaneId::Log), ..*area };
+        let area = Rect { height: area.height - u16::from(*pane == PaneId::Debug), ..*area };
         assert!(
             is_whole(&buffer, area, &shared),
             "{screen:?} at {width}x{height}: the frame of {pane:?} is broken\n{}",
@@ -186,7 +186,7 @@ fn long_no_screen_has_overlapping_areas_at_any_size() {
 #[test]
 fn number_keys_open_every_screen() {
     let mut user = User::conflict((120, 40));
-    for (number, screen) in (1..).zip(Screen::ALL) {
+    for (number, screen) in (1..).zip(Screen::TABS) {
         user.press(&format!("{number}"));
         assert_eq!(user.shown(), screen);
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::{BUILT_IN, Lesson};
+use epaxos_screens::FrontEnd;
 use epaxos_screens::offer::OfferAction;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::render::offers;
@@ -136,7 +137,7 @@ fn the_command_in_a_message_is_accepted() {
 fn the_sleep_that_a_scripted_branch_suggests_is_accepted() {
     for way in ["put x 1; goto #1; crash R0; run", "put x 1; branch; load 1/s"] {
         let mut user = after("");
-        user.app.use_script_time();
+        user.app.context.settings.front_end = FrontEnd::Film;
         go(&mut user, way);
         let line = in_message(&user).unwrap_or_else(|| panic!("{way}\n{}", user.text()));
         assert_accepts(user, &line, way);

@@ -2,6 +2,7 @@
 
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
@@ -161,7 +162,8 @@ fn quitting_in_a_lesson_asks_about_the_cluster() {
 fn the_key_that_quits_asks_in_a_lesson_if_replicas_run_elsewhere() {
     let mut user = at_prompt(ScriptedCluster::new(5));
     let settings = &mut user.app.context.settings;
-    (settings.cluster, settings.guards_keys) = (ShownCluster::Attached, true);
+    settings.cluster = ShownCluster::Attached;
+    settings.front_end = FrontEnd::Terminal;
     user.wait(0);
     enter(&mut user, "learn 1");
     user.press("q");

@@ -174,8 +174,8 @@ fn clicks_on_the_timeline_seek() {
 #[test]
 fn every_screen_shows_the_selected_position() {
     let mut user = User::conflict(LARGE);
-    for screen in Screen::ALL {
-        if screen == Screen::Log {
+    for screen in Screen::TABS {
+        if screen == Screen::Debug {
             continue;
         }
         user.press("$");

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
+use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
@@ -16,7 +17,7 @@ use crate::{LARGE, SIZES};
 /// A user whose keys take time.
 fn person(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, LARGE);
-    user.app.context.settings.guards_keys = true;
+    user.app.context.settings.front_end = FrontEnd::Terminal;
     user.wait(0);
     user
 }

@@ -1,6 +1,7 @@
 //! Lines that name what does not exist: replicas, steps, instances, messages and commands.
 
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::{PlainMonitor, ScreenEvent};
 use fastrand::Rng;
@@ -63,7 +64,7 @@ fn in_mode(mode: &str, way: &str) -> User {
         "recording" => cx.open_recording(cx.timeline.run_tree.clone()),
         "attached" => cx.settings.cluster = ShownCluster::Attached,
         "read-only" => cx.settings.cluster = ShownCluster::ReadOnly,
-        "browser" => cx.settings.is_in_browser = true,
+        "browser" => cx.settings.front_end = FrontEnd::Page,
         _ => {}
     }
     go(&mut user, way);

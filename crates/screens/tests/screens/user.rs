@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use epaxos_core::observe::view::View;
+use epaxos_screens::Wins;
 use epaxos_screens::app::App;
 use epaxos_screens::area::inner;
 use epaxos_screens::context::MonitorSettings;
@@ -66,6 +67,11 @@ impl User {
                 match effect {
                     UiEffect::Request(request) => {
                         events.push_back(ScreenEvent::Reports(self.cluster.serve(&request)));
+                    }
+                    UiEffect::HandIn => {
+                        let text =
+                            self.app.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()));
+                        self.effects.extend(text.map(UiEffect::Copy));
                     }
                     effect => self.effects.push(effect),
                 }

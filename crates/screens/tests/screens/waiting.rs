@@ -1,6 +1,7 @@
 //! Timers belong to the player: a wait is visible, and steps lead through it.
 
 use epaxos_protocol::id::ReplicaId;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::outline::Outline;
 use fastrand::Rng;
@@ -35,7 +36,7 @@ fn troubled(run: Run, random: &mut Rng) -> Viewer {
     let mut viewer = Viewer::new(5, SMALL, lines);
     viewer.watch(1);
     match run {
-        Run::Page => viewer.user.app.embed(),
+        Run::Page => viewer.user.app.context.settings.front_end = FrontEnd::Page,
         Run::Recording => {
             let cx = &mut viewer.user.app.context;
             cx.open_recording(cx.timeline.run_tree.clone());
@@ -129,7 +130,7 @@ fn the_announced_replica_recovers_at_the_announced_time() {
 #[test]
 fn the_page_has_the_countdown() {
     let mut viewer = Viewer::new(5, LARGE, &ORPHAN);
-    viewer.user.app.embed();
+    viewer.user.app.context.settings.front_end = FrontEnd::Page;
     viewer.enter("run");
     viewer.watch_for("R1 timeout 3s", 3);
     assert!(format!("{:?}", Outline::of(&viewer.user.app)).contains("recovers R0.0 in 3s"));
@@ -164,7 +165,7 @@ fn keys_that_are_ahead_of_the_cluster_take_the_same_steps() {
 #[test]
 fn scripts_challenges_and_other_processes_fire_no_timer_with_a_step() {
     let [mut film, mut attached] = [(); 2].map(|()| Viewer::new(5, SMALL, &ORPHAN));
-    film.user.app.use_script_time();
+    film.user.app.context.settings.front_end = FrontEnd::Film;
     attached.user.app.context.settings.cluster = ShownCluster::Attached;
     let mut challenge = Viewer::new(5, SMALL, &["learn decide-twice"]);
     for viewer in [&mut film, &mut attached, &mut challenge] {

@@ -22,7 +22,7 @@ fn the_prompt_has_a_next_step_only_where_one_follows() {
 
 #[test]
 fn the_name_of_each_tab_leads_to_its_screen() {
-    for screen in Screen::ALL {
+    for screen in Screen::TABS {
         let mut user = User::conflict(LARGE);
         user.press(if screen == Screen::Overview { "2" } else { "1" });
         command(&mut user, &screen.name().to_lowercase());

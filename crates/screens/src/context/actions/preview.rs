@@ -20,7 +20,7 @@ impl Context {
 
     /// Whether buttons take the place of the list of held messages, whose cursor is then out of sight.
     pub(crate) fn has_move_buttons(&self) -> bool {
-        self.front_end().is_embedded() && self.challenge.is_some()
+        self.front_end().is_in_browser() && self.challenge.is_some()
     }
 
     /// Delivers a message, or fires a timer.

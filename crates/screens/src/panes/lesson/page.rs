@@ -316,7 +316,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
 /// The letters answer only while this pane has the keys.
 fn how_to_answer(cx: &Context) -> &'static str {
     match offer(cx, UiCommand::Answer(0), "").keys.len() {
-        _ if cx.front_end().is_embedded() => "Choose an answer.",
+        _ if cx.front_end().is_in_browser() => "Choose an answer.",
         1 => "Click a choice, or press its letter.",
         _ if cx.key_route.holder == KeyHolder::EmptyPrompt => "Click a choice, or type its letter.",
         _ => "Click a choice.",
@@ -330,7 +330,7 @@ fn done(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'static
     let mut silent = String::new();
     for (command, said) in &active.scene().said {
         let fits = text::width(&silent) + text::width(command) + 7 <= columns;
-        if said.is_empty() && fits && !cx.front_end().is_embedded() {
+        if said.is_empty() && fits && !cx.front_end().is_in_browser() {
             let sign = if silent.is_empty() { "" } else { "   > " };
             silent = format!("{silent}{sign}{command}");
             continue;
@@ -371,7 +371,7 @@ fn add_choices(
         };
         let start = lines.len();
         // In a page, the letter is the key of a button, and ends with it.
-        let sign = if cx.front_end().is_embedded() {
+        let sign = if cx.front_end().is_in_browser() {
             format!("{mark} ")
         } else {
             format!("{mark} {letter}  ")
@@ -401,7 +401,7 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
     // A key is the subject of its sentence. A button has none.
-    let [start, list, go] = if cx.front_end().is_embedded() {
+    let [start, list, go] = if cx.front_end().is_in_browser() {
         ["start", "list", "go"]
     } else {
         ["starts", "lists", "goes"]
@@ -418,7 +418,7 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     page.offer(&format!("{}{title}.", on.text()), vec![on], columns, theme.text());
     let mut name = |line: String, kind: &str, title: &str| {
         let open = Offer::line(&line);
-        let verb = if cx.front_end().is_embedded() { "Choose" } else { "Type" };
+        let verb = if cx.front_end().is_in_browser() { "Choose" } else { "Type" };
         page.offer(
             &format!("{verb} {} for {kind}: {title}.", open.text()),
             vec![open],
@@ -446,7 +446,7 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     ];
     own.extend(
         cx.front_end()
-            .is_embedded()
+            .is_in_browser()
             .then(|| Offer::new("start again", Vec::new(), OfferAction::RestartLesson)),
     );
     page.offer(&offers::joined(&own), own, columns, theme.dim());

@@ -7,27 +7,8 @@ use ratatui::layout::Rect;
 use crate::area::{SizeClass, split, take_bottom, take_top};
 use crate::ids::PaneId;
 use crate::screens::layout::overview::HELD;
-use crate::screens::layout::request::{LayoutRequest, Panes, TALL};
+use crate::screens::layout::request::{LayoutRequest, LessonNeeds, Panes, TALL};
 use epaxos_core::lesson::side_pane::SidePane;
-
-/// What the displayed step of a lesson asks of the layout.
-#[derive(Clone, Copy)]
-pub struct LessonNeeds<'a> {
-    /// The panes that it names, the most important first.
-    pub panes: &'a [SidePane],
-    /// Returns the height that its question needs at a width.
-    pub height: &'a dyn Fn(u16) -> u16,
-    /// How many rows of that height may scroll away for a table.
-    pub spare_rows: u16,
-    /// Whether it is a challenge, whose whole text needs that height.
-    pub is_challenge: bool,
-    /// Whether its messages travel. If only one pane fits, that is then the cluster.
-    pub is_moving: bool,
-    /// Whether a replica has joined a recovery of the selected instance.
-    pub has_recovery: bool,
-    /// The width of the sites, while they show only their distances.
-    pub distances_width: Option<u16>,
-}
 
 /// The panes beside a lesson, in the order of the focus and from top to bottom.
 const SIDE: [PaneId; 11] = [
@@ -68,16 +49,12 @@ const HELD_WIDTH: u16 = 46;
 /// The least height of the panes below the stage of a challenge.
 const STRIP_MIN: u16 = 8;
 
-pub(super) fn lesson_panes(
-    area: Rect,
-    size: SizeClass,
-    request: LayoutRequest,
-    lesson: LessonNeeds,
-) -> Panes {
+pub(super) fn lesson_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
+    let lesson = request.lesson;
     if lesson.is_challenge {
-        return challenge_panes(area, size, request, lesson);
+        return challenge_panes(area, size, request);
     }
-    let named = panes_of(lesson.panes, request, lesson);
+    let named = panes_of(lesson.panes, request);
     let named = if named.is_empty() { DEFAULT } else { &named };
     let order = focus_order(named);
     let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Lesson };
@@ -101,7 +78,7 @@ pub(super) fn lesson_panes(
     shown.sort_by_key(|pane| order.iter().position(|other| other == pane));
     let panes = match shown[..] {
         _ if size == SizeClass::Small => tall(area, &shown, lesson),
-        [other] if size == SizeClass::Compact => compact(area, other, request, lesson),
+        [other] if size == SizeClass::Compact => compact(area, other, request),
         _ => large(area, shown, request.replicas),
     };
     (order, panes)
@@ -109,11 +86,8 @@ pub(super) fn lesson_panes(
 
 /// Returns the panes for names, in their order. With distant sites or a recovery, a name also stands for
 /// the pane that shows the times or the ballots. Beside the cluster, a name stands for one pane.
-pub(super) fn panes_of(
-    named: &[SidePane],
-    request: LayoutRequest,
-    lesson: LessonNeeds,
-) -> Vec<PaneId> {
+pub(super) fn panes_of(named: &[SidePane], request: LayoutRequest) -> Vec<PaneId> {
+    let lesson = request.lesson;
     let shares_room = named.len() > 1 && named.contains(&SidePane::Cluster);
     let panes = named.iter().map(|side| -> &[PaneId] {
         match side {
@@ -137,13 +111,9 @@ pub(super) fn panes_of(
 
 /// Puts a challenge above the cluster, the pane that it names, and the messages that the user moves. Where
 /// only two of these fit, the cluster appears with the focus.
-fn challenge_panes(
-    mut area: Rect,
-    size: SizeClass,
-    request: LayoutRequest,
-    challenge: LessonNeeds,
-) -> Panes {
-    let named = panes_of(challenge.panes, request, challenge);
+fn challenge_panes(mut area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
+    let challenge = request.lesson;
+    let named = panes_of(challenge.panes, request);
     let order = focus_order(&[&named[..], &[PaneId::Cluster, PaneId::Logs]].concat());
     let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Lesson };
     if request.zoomed || size == SizeClass::None {
@@ -245,12 +215,8 @@ fn tall(mut area: Rect, below: &[PaneId], lesson: LessonNeeds) -> Vec<(PaneId, R
 
 /// Puts one pane below the text, in the rows that the question leaves. A drawing needs
 /// height, so it stands beside the text if both fit. So does a table that would leave the text too few rows.
-fn compact(
-    mut area: Rect,
-    other: PaneId,
-    request: LayoutRequest,
-    lesson: LessonNeeds,
-) -> Vec<(PaneId, Rect)> {
+fn compact(mut area: Rect, other: PaneId, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
+    let lesson = request.lesson;
     let narrowest = |rows| {
         let mut widths = (area.width / 2..=area.width - RING_WIDTH_MIN).step_by(2);
         widths.find(|own| (lesson.height)(*own) <= rows)

@@ -4,14 +4,15 @@ use ratatui::layout::{Rect, Size};
 
 use crate::area::{split, take_bottom, take_top};
 use crate::ids::PaneId;
-use crate::screens::layout::lesson::{DEFAULT, LessonNeeds, diagram_width, focus_order, panes_of};
+use crate::screens::layout::lesson::{DEFAULT, diagram_width, focus_order, panes_of};
 use crate::screens::layout::request::{LayoutRequest, Panes};
 
 /// The lesson is among the visible panes, but has no cells. Neither have the held messages of a challenge,
 /// whose moves are buttons.
-pub(super) fn lesson_panes(area: Rect, request: LayoutRequest, lesson: LessonNeeds) -> Panes {
+pub(super) fn lesson_panes(area: Rect, request: LayoutRequest) -> Panes {
+    let lesson = request.lesson;
     let is_button = |pane| lesson.is_challenge && pane == PaneId::Messages;
-    let mut named = panes_of(lesson.panes, request, lesson);
+    let mut named = panes_of(lesson.panes, request);
     if lesson.is_challenge {
         let own = named.into_iter().find(|pane| *pane != PaneId::Cluster && !is_button(*pane));
         named = vec![PaneId::Cluster, own.unwrap_or(PaneId::Logs)];

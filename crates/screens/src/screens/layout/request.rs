@@ -3,11 +3,12 @@
 use ratatui::layout::Rect;
 
 use crate::ids::{PaneId, Screen};
+use epaxos_core::lesson::side_pane::SidePane;
 
 /// The input of a layout.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
-pub struct LayoutRequest {
+pub(in crate::screens) struct LayoutRequest<'a> {
     /// The screen.
     pub screen: Screen,
     /// The pane of the screen that has the focus.
@@ -24,6 +25,30 @@ pub struct LayoutRequest {
     pub is_holding: bool,
     /// Whether the screen shows the past or a branch.
     pub is_replay: bool,
+    /// The rows of the narration below the panes.
+    pub narration_rows: u16,
+    /// The rows of the message below that.
+    pub message_rows: u16,
+    pub lesson: LessonNeeds<'a>,
+}
+
+/// What the displayed step of a lesson asks of the layout.
+#[derive(Clone, Copy)]
+pub(in crate::screens) struct LessonNeeds<'a> {
+    /// The panes that it names, the most important first.
+    pub panes: &'a [SidePane],
+    /// Returns the height that its question needs at a width.
+    pub height: &'a dyn Fn(u16) -> u16,
+    /// How many rows of that height may scroll away for a table.
+    pub spare_rows: u16,
+    /// Whether it is a challenge, whose whole text needs that height.
+    pub is_challenge: bool,
+    /// Whether its messages travel. If only one pane fits, that is then the cluster.
+    pub is_moving: bool,
+    /// Whether a replica has joined a recovery of the selected instance.
+    pub has_recovery: bool,
+    /// The width of the sites, while they show only their distances.
+    pub distances_width: Option<u16>,
 }
 
 /// All panes of a screen in the order of the focus, and the visible ones with their areas.

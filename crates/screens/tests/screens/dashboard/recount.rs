@@ -550,7 +550,7 @@ fn check_run(seed: u64, rounds: usize) -> (Recount, usize) {
     let mut monitor = PlainMonitor::for_pipe(std::mem::replace(&mut run.user.app, stand_in));
     monitor.enter(Some("now"));
     monitor.enter(Some("metrics"));
-    let text = monitor.take().0.join("\n");
+    let text = monitor.take_lines().join("\n");
     run.user.app = monitor.finish().0;
     check_figures(&run, &text, &count, run.now);
     check_stalls(&text, &count, run.now);
