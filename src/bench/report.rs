@@ -3,6 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
+use indicatif::HumanCount;
 use serde_json::{Value, json};
 
 use crate::bench::due::Pace;
@@ -320,16 +321,9 @@ fn time(seconds: Option<f64>) -> String {
 }
 
 /// Formats a whole number with thousands separators.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a rate or a count")]
 fn grouped(number: f64) -> String {
-    let digits = format!("{number:.0}");
-    let mut grouped = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            grouped.push(',');
-        }
-        grouped.push(digit);
-    }
-    grouped
+    HumanCount(number.round() as u64).to_string()
 }
 
 #[cfg(test)]

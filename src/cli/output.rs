@@ -9,6 +9,7 @@ use rustix::io::retry_on_intr;
 
 use crate::files::streams::{self, Blocking};
 use epaxos_protocol::command::shown;
+use epaxos_screens::text;
 
 /// A failure to write to standard output.
 #[derive(Debug, thiserror::Error)]
@@ -46,11 +47,12 @@ pub fn table<const N: usize>(
     headings: [&str; N],
     rows: impl IntoIterator<Item = [String; N]>,
 ) -> String {
-    let rows = rows.into_iter().map(|row| row.map(|cell| cell.replace(shown::is_control, " ")));
+    let rows = rows.into_iter().map(|row| row.map(|cell| shown::on_one_line(&cell)));
     let lines: Vec<_> = [headings.map(str::to_owned)].into_iter().chain(rows).collect();
-    let width = |column: usize| lines.iter().map(|it| it[column].len()).max().unwrap_or(0);
+    let width =
+        |column: usize| lines.iter().map(|line| text::width(&line[column])).max().unwrap_or(0);
     let line = |cells: &[String; N]| {
-        let cells = cells.iter().enumerate().map(|(at, cell)| format!("{cell:<0$}", width(at)));
+        let cells = cells.iter().enumerate().map(|(at, cell)| text::left(cell, width(at)));
         cells.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
     };
     lines.iter().map(line).collect()

@@ -162,7 +162,7 @@ fn read_lines() -> io::Result<mpsc::Receiver<anyhow::Result<Vec<u8>>>> {
         Ok(input) => input
             .split(b'\n')
             .try_for_each(|line| sender.blocking_send(line.context("cannot read standard input"))),
-        Err(error) => sender.blocking_send(Err(error.into())),
+        Err(error) => sender.blocking_send(Err(error).context("cannot read standard input")),
     })?;
     Ok(lines)
 }

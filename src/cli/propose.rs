@@ -18,6 +18,7 @@ use crate::cli::error::{UsageError, conflict};
 use crate::cli::output::print;
 use crate::cli::resources;
 use crate::files::streams;
+use epaxos_core::observe::count::size;
 use epaxos_protocol::command::{
     Key, Listing, Operation, Outcome, PAGE_KEYS_MAX, Transaction, Value,
 };
@@ -158,8 +159,8 @@ fn read_input() -> anyhow::Result<Value> {
     input.read_to_end(&mut value).context("cannot read the value from standard input")?;
     anyhow::ensure!(
         value.len() <= VALUE_MAX,
-        "standard input has more than {} MiB, the limit of a value",
-        VALUE_MAX >> 20
+        "standard input has more than {}, the limit of a value",
+        size(VALUE_MAX as u64)
     );
     Ok(value.into())
 }

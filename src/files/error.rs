@@ -1,9 +1,10 @@
 //! The reasons why a file is not read or not written.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::files::kind::FileKind;
+use epaxos_core::observe::count::size;
 
 /// The reason why a file cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -23,14 +24,6 @@ pub enum ReadError {
         name: String,
         /// Its purpose.
         kind: FileKind,
-    },
-    /// It is text in another encoding.
-    #[error("cannot read {name}: it is {encoding}; save it as UTF-8")]
-    Encoding {
-        /// The name of the file.
-        name: String,
-        /// The encoding.
-        encoding: &'static str,
     },
     /// It is not UTF-8.
     #[error(
@@ -83,10 +76,12 @@ pub enum WriteError {
     },
 }
 
-/// Formats a size limit.
-pub(super) fn size(bytes: u64) -> String {
-    match bytes {
-        bytes if bytes >= 1 << 30 => format!("{} GiB", bytes >> 30),
-        bytes => format!("{} MiB", bytes >> 20),
+impl WriteError {
+    /// Explains the error of the system for a file.
+    pub(crate) fn of(name: &Path, source: io::Error) -> Self {
+        match source.kind() {
+            io::ErrorKind::AlreadyExists => Self::Exists(name.to_owned()),
+            _ => Self::Failed { name: name.to_owned(), source },
+        }
     }
 }

@@ -7,6 +7,8 @@ use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Deserializer, Error, IntoDeserializer, MapAccess, Visitor};
 use serde::{Deserialize, forward_to_deserialize_any};
 
+use epaxos_core::observe::nearest::nearest;
+
 /// A struct that is read from an object with field names in any case. An unknown field is an error,
 /// which suggests the most similar field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,13 +113,9 @@ impl<'de, K: DeserializeSeed<'de>> Visitor<'de> for FieldName<K> {
 }
 
 fn unknown<E: Error>(name: &str, fields: &'static [&'static str]) -> E {
-    let written = name.to_lowercase();
-    let similarities = fields.iter().map(|field| {
-        (strsim::normalized_damerau_levenshtein(&written, &field.to_lowercase()), field)
-    });
-    let nearest = similarities.max_by(|(one, _), (other, _)| one.total_cmp(other));
-    match nearest.filter(|(similarity, _)| *similarity >= MIN_SIMILARITY) {
-        Some((_, field)) => E::custom(format!("unknown field `{name}`, did you mean `{field}`?")),
+    let known = fields.iter().map(|field| (field.to_lowercase(), field));
+    match nearest(&name.to_lowercase(), known, MIN_SIMILARITY) {
+        Some(field) => E::custom(format!("unknown field `{name}`, did you mean `{field}`?")),
         None => E::unknown_field(name, fields),
     }
 }

@@ -1,15 +1,17 @@
 //! Reads the files that a user names.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Cursor, Read, Stdin};
+use std::io::{self, BufRead, BufReader, Read, Stdin};
 use std::path::{Path, PathBuf};
 
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use rustix::event::PollFlags;
 
 use crate::files::claims::note_input;
-use crate::files::error::{ReadError, size};
+use crate::files::error::ReadError;
 use crate::files::kind::FileKind;
 use crate::files::streams;
+use epaxos_core::observe::count::size;
 
 /// The maximum length of a line of a trace, in bytes.
 const TRACE_LINE_MAX: u64 = 16 << 20;
@@ -25,44 +27,24 @@ fn name(path: &Path) -> String {
     if path == Path::new("-") { "standard input".to_owned() } else { path.display().to_string() }
 }
 
-/// Opens a file, skips its byte order mark, and converts its line endings to `\n`.
+/// Opens a file as UTF-8 with the line ending `\n`.
 fn open(path: &Path, kind: FileKind) -> Result<impl Read + use<>, ReadError> {
-    let unreadable = |source| ReadError::unreadable(path, source);
-    let mut file: Box<dyn Read> = if path == Path::new("-") {
+    let file: Box<dyn Read> = if path == Path::new("-") {
         Box::new(streams::stdin())
     } else {
-        Box::new(File::open(path).map_err(unreadable)?)
+        Box::new(File::open(path).map_err(|source| ReadError::unreadable(path, source))?)
     };
     note_input(path, kind);
-    let mut start = Vec::new();
-    file.by_ref().take(4).read_to_end(&mut start).map_err(unreadable)?;
-    if let Some(encoding) = other_encoding(&start) {
-        return Err(ReadError::Encoding { name: name(path), encoding });
-    }
-    if start.starts_with(UTF_8_MARK) {
-        start.drain(..UTF_8_MARK.len());
-    }
-    Ok(LineEndings { from: Cursor::new(start).chain(file), after_return: false })
+    Ok(LineEndings { from: decoded(file), after_return: false })
 }
 
-/// Returns the encoding of a text that begins with these bytes, if they show that it is not UTF-8.
-/// All texts that this program reads begin with ASCII characters, so the first bytes identify
-/// UTF-16 and UTF-32 even without a mark.
-fn other_encoding(start: &[u8]) -> Option<&'static str> {
-    match start {
-        [0xff, 0xfe, 0, 0] | [0, 0, 0xfe, 0xff] | [1..=255, 0, 0, 0] | [0, 0, 0, 1..=255] => {
-            Some("UTF-32")
-        }
-        [0xff, 0xfe, ..]
-        | [0xfe, 0xff, ..]
-        | [1..=255, 0, 1..=255, 0]
-        | [0, 1..=255, 0, 1..=255] => Some("UTF-16"),
-        _ => None,
-    }
+/// Skips a byte order mark, and converts the UTF-16 that it announces to UTF-8. All other bytes pass unchanged.
+fn decoded(bytes: impl Read) -> impl Read {
+    DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(bytes)
 }
 
-/// Reads a whole file, or standard input if its name is `-`. Skips the byte order mark, and converts
-/// the line endings of other systems to `\n`. The result may contain invalid characters: a damaged
+/// Reads a whole file, or standard input if its name is `-`. The result may
+/// contain invalid characters: a damaged
 /// recording is valid up to the damage.
 pub fn read_bytes(path: &Path, kind: FileKind) -> Result<Vec<u8>, ReadError> {
     let mut bytes = Vec::new();
@@ -85,28 +67,19 @@ pub fn list_folder(folder: &Path) -> Result<Vec<PathBuf>, ReadError> {
 
 /// Like [`read_bytes`], for files that must be valid text.
 pub fn read_text(path: &Path, kind: FileKind) -> Result<String, ReadError> {
-    String::from_utf8(read_bytes(path, kind)?).map_err(|error| {
-        let text = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        let text = String::from_utf8_lossy(text);
-        let last = text.rsplit('\n').next().unwrap_or_default();
-        let (line, column) = (text.matches('\n').count() + 1, last.chars().count() + 1);
-        ReadError::NotText { name: name(path), line, column }
+    let bytes = read_bytes(path, kind)?;
+    let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+    // A zero byte is valid UTF-8, but a parser would name it in a message that nobody can read.
+    let text = valid.split('\0').next().unwrap_or_default();
+    if text.len() == bytes.len() {
+        return Ok(text.to_owned());
+    }
+    let last_line = text.rsplit('\n').next().unwrap_or_default();
+    Err(ReadError::NotText {
+        name: name(path),
+        line: text.matches('\n').count() + 1,
+        column: last_line.chars().count() + 1,
     })
-}
-
-/// Like [`read_text`], for a file in which only ASCII matters. Such text in UTF-16 or UTF-32 differs just by its
-/// zero bytes.
-pub(crate) fn read_any_text(path: &Path, kind: FileKind) -> Result<String, ReadError> {
-    let mut bytes = match read_bytes(path, kind) {
-        Err(ReadError::Encoding { .. })
-            if path.metadata().is_ok_and(|file| file.is_file() && file.len() <= kind.limit()) =>
-        {
-            std::fs::read(path).map_err(|source| ReadError::unreadable(path, source))?
-        }
-        other => other?,
-    };
-    bytes.retain(|byte| *byte != 0);
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Like [`read_bytes`], for files that are read line by line. Reading fails if a line or the file exceeds its limit.
@@ -117,24 +90,23 @@ pub fn open_lines(path: &Path, kind: FileKind) -> Result<impl BufRead, ReadError
 }
 
 /// Like [`open_lines`] for standard input, whose next line may depend on the answer to this one. Waits for the
-/// first bytes. The input may be endless, and keeps its byte order mark.
-pub(crate) fn open_dialogue() -> Result<impl BufRead, ReadError> {
-    let path = Path::new("-");
+/// first bytes. The input may be endless.
+pub(crate) fn open_dialogue() -> io::Result<impl BufRead> {
+    let mut input = BufReader::new(streams::stdin());
+    // The decoder waits for three bytes, which a typed answer such as `a` lacks. ASCII needs no decoder.
+    let is_short_answer = input.fill_buf().map(|start| start.len() < 3 && start.is_ascii())?;
+    let text: Box<dyn Read> =
+        if is_short_answer { Box::new(input) } else { Box::new(decoded(input)) };
+    let from = LineEndings { from: text, after_return: false };
     let kind = FileKind::Script;
-    let from = LineEndings { from: streams::stdin(), after_return: false };
-    let mut lines = BufReader::new(Lines {
+    Ok(BufReader::new(Lines {
         from,
         read: 0,
         line: 0,
         limit: u64::MAX,
         line_limit: kind.limit(),
         kind,
-    });
-    let start = lines.fill_buf().map_err(|source| ReadError::unreadable(path, source))?;
-    match other_encoding(&start[..start.len().min(4)]) {
-        Some(encoding) => Err(ReadError::Encoding { name: name(path), encoding }),
-        None => Ok(lines),
-    }
+    }))
 }
 
 /// Waits until standard input has bytes or ends. Returns whether it has any. No output may replace its file.
@@ -143,9 +115,6 @@ pub(crate) fn has_standard_input() -> bool {
     let has_bytes = |input: &mut Stdin| Ok(!input.lock().fill_buf()?.is_empty());
     streams::stdin().retry(PollFlags::IN, has_bytes).unwrap_or(false)
 }
-
-/// The byte order mark of UTF-8, which some programs on Windows write.
-const UTF_8_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// A reader that converts the line endings `\r\n` and `\r` to `\n`.
 struct LineEndings<R> {
@@ -290,20 +259,21 @@ mod tests {
     }
 
     #[test]
-    fn the_error_names_other_encodings() {
-        let units = |text: &str| text.encode_utf16().collect::<Vec<_>>();
-        let little =
-            |text: &str| units(text).into_iter().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
-        let big =
-            |text: &str| units(text).into_iter().flat_map(u16::to_be_bytes).collect::<Vec<_>>();
-        for text in ["\u{feff}put x 1", "put x 1", "\u{feff}"] {
-            for bytes in [little(text), big(text)] {
-                assert_eq!(
-                    read(&bytes).unwrap_err(),
-                    "cannot read script: it is UTF-16; save it as UTF-8"
-                );
-            }
+    fn utf_16_with_a_byte_order_mark_is_read() {
+        let units = || "\u{feff}put é 1\r\nget 😀\r\n".encode_utf16();
+        let little: Vec<_> = units().flat_map(u16::to_le_bytes).collect();
+        let big: Vec<_> = units().flat_map(u16::to_be_bytes).collect();
+        for bytes in [little, big] {
+            assert_eq!(read(&bytes).unwrap(), "put é 1\nget 😀\n");
         }
+    }
+
+    #[test]
+    fn the_error_names_the_place_where_the_text_ends() {
+        assert_eq!(
+            read(b"p\0u\0t\0").unwrap_err(),
+            "cannot read script: it is not UTF-8 text, see line 1, column 2; save it as UTF-8"
+        );
         assert_eq!(
             read(b"put x 1\nput caf\xe9 2\n").unwrap_err(),
             "cannot read script: it is not UTF-8 text, see line 2, column 8; save it as UTF-8"

@@ -6,8 +6,7 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
-use tempfile::NamedTempFile;
-
+use crate::files::atomic::{AtomicFile, IfExists, Readers};
 use crate::files::claims::{Claim, OutputTarget};
 use crate::files::error::WriteError;
 use crate::files::output::open_descriptor;
@@ -49,8 +48,7 @@ pub fn open_stream(role: &str, name: &Path) -> Result<Option<File>, WriteError> 
 #[derive(Debug)]
 pub struct NewFile {
     name: PathBuf,
-    folder: File,
-    temporary: NamedTempFile,
+    atomic: AtomicFile,
 }
 
 impl NewFile {
@@ -59,26 +57,18 @@ impl NewFile {
         if name.symlink_metadata().is_ok() {
             return Err(WriteError::Exists(name.to_owned()));
         }
-        let failed = |source| WriteError::Failed { name: name.to_owned(), source };
-        let path = name.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        let folder = File::open(path).map_err(failed)?;
-        let file = tempfile::Builder::new().prefix(".epaxos-").suffix(".tmp").tempfile_in(path);
-        Ok(Self { name: name.to_owned(), folder, temporary: file.map_err(failed)? })
+        let atomic = AtomicFile::begin(name, Readers::Owner)
+            .map_err(|source| WriteError::of(name, source))?;
+        Ok(Self { name: name.to_owned(), atomic })
     }
 
     /// Returns the open file.
     pub fn file(&self) -> &File {
-        self.temporary.as_file()
+        self.atomic.file()
     }
 
     /// Gives the file its name, unless another one has taken it meanwhile.
     pub fn finish(self) -> Result<(), WriteError> {
-        let Self { name, folder, temporary } = self;
-        let stored = temporary.as_file().sync_all();
-        let named = stored.and_then(|()| Ok(temporary.persist_noclobber(&name)?));
-        named.and_then(|_| folder.sync_all()).map_err(|source| match source.kind() {
-            io::ErrorKind::AlreadyExists => WriteError::Exists(name),
-            _ => WriteError::Failed { name, source },
-        })
+        self.atomic.finish(IfExists::Keep).map_err(|source| WriteError::of(&self.name, source))
     }
 }

@@ -4,28 +4,18 @@
 //! before it destroys anything. It writes a file [during the run](OutputStream) or [at the
 //! end of the run](OutputFile).
 
-use std::fs::{self, File, OpenOptions, Permissions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, IsTerminal, Write};
 use std::os::fd::AsFd;
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
-use tempfile::NamedTempFile;
-
+use crate::files::atomic::{self, AtomicFile, Readers};
 use crate::files::claims::OutputTarget;
 use crate::files::streams::Blocking;
 
+pub use crate::files::atomic::IfExists;
 pub use crate::files::claims::Claim;
 pub use crate::files::error::WriteError;
-
-/// What to do if the file already exists.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum IfExists {
-    /// Replace it.
-    Replace,
-    /// Keep it, and return an error.
-    Keep,
-}
 
 impl Claim {
     /// Opens the file for writing during the run.
@@ -56,12 +46,13 @@ impl Claim {
                     if !metadata.is_file() {
                         return WriteMethod::Stream(file);
                     }
-                    match temporary(path) {
+                    match AtomicFile::begin(path, Readers::Usual) {
                         Ok(_) => WriteMethod::Rename(path.clone(), if_exists),
                         Err(_) => WriteMethod::InPlace(path.clone()),
                     }
                 }),
-                Err(_) => temporary(path).map(|_| WriteMethod::Rename(path.clone(), if_exists)),
+                Err(_) => AtomicFile::begin(path, Readers::Usual)
+                    .map(|_| WriteMethod::Rename(path.clone(), if_exists)),
             },
         };
         match method {
@@ -71,7 +62,7 @@ impl Claim {
     }
 
     fn failed(&self, source: io::Error) -> WriteError {
-        WriteError::Failed { name: self.name.clone(), source }
+        WriteError::of(&self.name, source)
     }
 }
 
@@ -126,12 +117,9 @@ impl OutputFile {
     pub fn write(self, contents: &[u8]) -> Result<(), WriteError> {
         let Self { method, claim } = self;
         let written = match method {
-            WriteMethod::Rename(path, if_exists) => match rename_into(&path, if_exists, contents) {
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                    return Err(WriteError::Exists(claim.name.clone()));
-                }
-                written => written,
-            },
+            WriteMethod::Rename(path, if_exists) => {
+                atomic::write(&path, contents, Readers::Usual, if_exists)
+            }
             WriteMethod::InPlace(path) => fs::write(path, contents),
             WriteMethod::Stream(file) => Blocking(file).write_all(contents),
         };
@@ -152,12 +140,8 @@ pub fn create_folder(path: &Path) -> Result<(), WriteError> {
 /// Writes a new file that only its owner can read. `role` names the file, for error messages.
 pub fn write_secret(role: &str, path: &Path, contents: &[u8]) -> Result<(), WriteError> {
     let claim = Claim::new(role, path)?;
-    let created = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    let written = created.and_then(|mut file| file.write_all(contents));
-    written.map_err(|source| match source.kind() {
-        io::ErrorKind::AlreadyExists => WriteError::Exists(claim.name.clone()),
-        _ => claim.failed(source),
-    })
+    atomic::write(path, contents, Readers::Owner, IfExists::Keep)
+        .map_err(|source| claim.failed(source))
 }
 
 /// Writes a new file with the first free number in its name. Returns the name.
@@ -180,47 +164,6 @@ pub fn write_numbered(
             Err(error) => return Err(error),
         }
     }
-}
-
-/// Writes a temporary file in the folder of `path`, then renames it to `path`.
-fn rename_into(path: &Path, if_exists: IfExists, contents: &[u8]) -> io::Result<()> {
-    let mut file = temporary(path)?;
-    file.as_file_mut().write_all(contents)?;
-    if if_exists == IfExists::Replace {
-        if let Ok(before) = fs::metadata(path) {
-            // Only root can change the owner. Change it before the permissions, because a new owner
-            // can reset some of them.
-            fchown(file.as_file(), Some(before.uid()), Some(before.gid())).ok();
-            file.as_file().set_permissions(before.permissions())?;
-        }
-        return file.persist(path).map(drop).map_err(|error| error.error);
-    }
-    match file.persist_noclobber(path) {
-        Ok(_) => Ok(()),
-        Err(error) if error.error.kind() == io::ErrorKind::AlreadyExists => Err(error.error),
-        // Some file systems only support renaming that replaces.
-        Err(_) => {
-            let written = File::create_new(path)?.write_all(contents);
-            if written.is_err() {
-                fs::remove_file(path).ok();
-            }
-            written
-        }
-    }
-}
-
-/// Creates an empty file in the folder of `path`. It is removed unless it is renamed.
-fn temporary(path: &Path) -> io::Result<NamedTempFile> {
-    let folder = path.parent().unwrap_or(Path::new("/"));
-    let mut builder = tempfile::Builder::new();
-    // The system applies the umask, as for any new file.
-    builder.prefix(".epaxos-").suffix(".tmp").permissions(Permissions::from_mode(0o666));
-    builder.tempfile_in(folder).map_err(|error| {
-        // Return the inner error, because the outer one contains the name of the temporary file.
-        let inner = error.get_ref().and_then(|error| error.source());
-        let code = inner.and_then(|inner| inner.downcast_ref::<io::Error>()?.raw_os_error());
-        code.map_or(error, io::Error::from_raw_os_error)
-    })
 }
 
 pub(super) fn open_descriptor(number: u32) -> io::Result<File> {

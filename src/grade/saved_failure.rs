@@ -18,6 +18,7 @@ use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::finding::Cause;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_core::observe::count::size;
 use epaxos_protocol::quorum::Quorums;
 use epaxos_server::replica::{pack_events, unpack_events};
 
@@ -63,7 +64,7 @@ pub enum SavedFailureError {
     #[error("the saved run is damaged")]
     Damaged,
     /// It exceeds the limit.
-    #[error("the saved run unpacks to more than {} MiB, which is the limit", UNPACKED_MAX >> 20)]
+    #[error("the saved run unpacks to more than {}, which is the limit", size(UNPACKED_MAX))]
     TooLarge,
 }
 

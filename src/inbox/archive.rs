@@ -19,6 +19,7 @@ use zip::ZipArchive;
 use zip::result::ZipError;
 
 use crate::inbox::names::quoted;
+use epaxos_core::observe::count::size;
 use epaxos_protocol::command::shown;
 
 /// Why an archive was not unpacked. The message continues a sentence that begins with its name.
@@ -26,7 +27,7 @@ use epaxos_protocol::command::shown;
 pub enum ArchiveError {
     #[error("is not in the format tar, tar with gzip, or zip; unpack it into a folder of its own")]
     Format,
-    #[error("unpacks to more than {} MiB, {LIMIT_ADVICE}", BYTES_MAX >> 20)]
+    #[error("unpacks to more than {}, {LIMIT_ADVICE}", size(BYTES_MAX))]
     TooLarge,
     #[error("has more than {ENTRIES_MAX} files, {LIMIT_ADVICE}")]
     TooMany,

@@ -2,7 +2,6 @@
 
 use std::env;
 use std::io::{self, IsTerminal};
-use std::process::{Command, Stdio};
 
 use epaxos_screens::Theme;
 
@@ -30,7 +29,7 @@ pub(super) fn locale() -> Option<String> {
     ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().find_map(value)
 }
 
-/// Whether standard output is a terminal whose locale has another encoding than UTF-8. Containers often set no
+/// Whether standard output is a terminal whose locale does not name UTF-8. Containers often set no
 /// locale, although their terminal shows Unicode. A pipe gets the same bytes in every locale.
 pub(crate) fn needs_ascii() -> bool {
     io::stdout().is_terminal() && locale().is_some_and(|locale| !is_utf_8(&locale))
@@ -42,14 +41,7 @@ pub(super) fn is_in_tmux_without_locale() -> bool {
 }
 
 fn is_utf_8(locale: &str) -> bool {
-    let names_it = |name: &str| name.to_ascii_lowercase().replace('-', "").contains("utf8");
-    // Only the C library knows the encoding of a name without one: en_IN has UTF-8, and en_US has not.
-    names_it(locale) || !locale.contains('.') && system_encoding().is_some_and(|it| names_it(&it))
-}
-
-fn system_encoding() -> Option<String> {
-    let output = Command::new("locale").arg("charmap").stdin(Stdio::null()).output().ok()?;
-    String::from_utf8(output.stdout).ok()
+    locale.to_ascii_lowercase().replace('-', "").contains("utf8")
 }
 
 /// Returns the value of a variable. An empty one counts as unset.

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -16,6 +16,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::files::FileKind;
+use crate::files::atomic::{self, IfExists, Readers};
+use epaxos_core::observe::count::size;
 use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_screens::Wins;
 use epaxos_screens::app::App;
@@ -175,18 +177,15 @@ fn has_content(file: &Path, content: &[u8]) -> bool {
         && fs::read(file).is_ok_and(|bytes| bytes == content)
 }
 
-/// Replaces a file as a whole. The writer in `files` would refuse, because the file is also an input.
+/// Replaces a file as a whole. A claim would refuse that, because the file is also an input.
 fn write(folder: &Path, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
     let written = || {
         fs::create_dir_all(folder)?;
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
         let limit = FileKind::Recording.limit();
         if bytes.len() as u64 > limit {
-            return Err(io::Error::other(format!("{name} would exceed {} MiB", limit >> 20)));
+            return Err(io::Error::other(format!("{name} would exceed {}", size(limit))));
         }
-        file.write_all(bytes)?;
-        file.persist(folder.join(name))?;
-        io::Result::Ok(())
+        atomic::write(&folder.join(name), bytes, Readers::Owner, IfExists::Replace)
     };
     written().with_context(|| format!("cannot save to {}", folder.display()))
 }

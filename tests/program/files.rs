@@ -87,15 +87,12 @@ fn files_saved_by_windows_are_read_like_others() {
             fs::write(&sample, &text).unwrap();
             assert_eq!(run(&folder, &arguments), expected, "{kind}: {:?}", &text[..20]);
         }
-        let units =
-            format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
+        let units = format!("\u{feff}{windows}")
+            .encode_utf16()
+            .flat_map(u16::to_le_bytes)
+            .collect::<Vec<_>>();
         fs::write(&sample, units).unwrap();
-        let (status, out, error) = run(&folder, &arguments);
-        assert!(
-            error.ends_with("cannot read sample: it is UTF-16; save it as UTF-8\n"),
-            "{kind}: {error}"
-        );
-        assert!(status != Some(0) && out.is_empty(), "{kind}: {out}");
+        assert_eq!(run(&folder, &arguments), expected, "{kind} from PowerShell");
     }
 }
 

@@ -81,7 +81,9 @@ fn errors_name_their_lines_and_set_the_status() {
             "line 1: unknown command 'nonsense'\nError: line 2: the line is not UTF-8\n",
         ))
         .stderr(contains("line 4: R4 is down").and(ends_with("3 errors\n")));
-    home.pipe(b"\xff\xfep\0", "").code(1).stderr(contains("UTF-16"));
+    let from_powershell: Vec<_> =
+        "\u{feff}put x é\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    home.pipe(from_powershell, "").success().stdout(ends_with("put x é = ok\n"));
     home.pipe("help\n", "--demo")
         .code(2)
         .stderr(contains("with --demo, the monitor needs a terminal"));

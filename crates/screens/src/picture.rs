@@ -12,7 +12,7 @@ use unicode_width::UnicodeWidthStr;
 use crate::app::App;
 use crate::render::to_buffer;
 use crate::theme::{Theme, fixed_color};
-use epaxos_protocol::command::shown;
+use epaxos_core::export::html::escape;
 
 /// Draws the screen into a buffer.
 pub fn of(app: &App) -> Buffer {
@@ -248,7 +248,7 @@ impl TextRun {
             drawing.push_str(if set { attribute } else { "" });
         }
         drawing.push('>');
-        self.text.chars().for_each(|c| escape(drawing, c));
+        drawing.push_str(&escape(&self.text));
         drawing.push_str("</text>\n");
     }
 
@@ -277,20 +277,6 @@ const DOTS: [(u32, u32); 8] = [(2, 2), (2, 7), (2, 11), (7, 2), (7, 7), (7, 11),
 
 fn put(drawing: &mut String, text: std::fmt::Arguments) {
     drawing.write_fmt(text).expect("writing to a string never fails");
-}
-
-/// Appends a character in the syntax of XML. Replaces characters that XML does not allow.
-fn escape(drawing: &mut String, c: char) {
-    match c {
-        '&' => drawing.push_str("&amp;"),
-        '<' => drawing.push_str("&lt;"),
-        '>' => drawing.push_str("&gt;"),
-        '"' => drawing.push_str("&quot;"),
-        c if shown::is_control(c) || matches!(c, '\u{fffe}' | '\u{ffff}') => {
-            drawing.push('\u{fffd}');
-        }
-        c => drawing.push(c),
-    }
 }
 
 /// A colour as `0xRRGGBB`.

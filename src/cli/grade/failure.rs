@@ -53,8 +53,8 @@ pub fn show(
     cause.instances.retain(|id| view.payload(*id).is_some());
 
     let mut test = FailedTest::default();
-    test.rule = cause.rule.as_deref().map(printable);
-    test.reason = printable(&reason);
+    test.rule = cause.rule.as_deref().map(shown::on_one_line);
+    test.reason = shown::on_one_line(&reason);
     test.steps = view.log.len();
     test.at = cause.step.map_or(test.steps, |step| step.min(test.steps));
     let last_active = || {
@@ -66,12 +66,14 @@ pub fn show(
     test.instance = cause.instances.first().copied().or_else(last_active);
 
     let mut lines = vec![test.reason.clone()];
-    lines.extend(situation.iter().flat_map(|situation| [String::new(), printable(situation)]));
+    lines.extend(
+        situation.iter().flat_map(|situation| [String::new(), shown::on_one_line(situation)]),
+    );
     if !cause.instances.is_empty() {
         lines.extend([String::new(), "The instances at fault:".to_owned()]);
         lines.extend(cause.instances.iter().filter_map(|id| describe(view, *id)));
     }
-    monitor.screen.window = Some((format!("failed: {}", printable(&title)), lines));
+    monitor.screen.window = Some((format!("failed: {}", shown::on_one_line(&title)), lines));
     monitor.screen.failed_test = Some(test);
     monitor.show_external(cluster)
 }
@@ -79,9 +81,4 @@ pub fn show(
 fn describe(view: &View, id: InstanceId) -> Option<String> {
     let known = view.best_known(id)?;
     Some(format!("  {id}  {}  {} with {}", known.payload, known.phase, known.attributes))
-}
-
-/// A saved failure may come from someone else.
-fn printable(text: &str) -> String {
-    text.replace(shown::is_control, " ")
 }

@@ -7,8 +7,9 @@ use anyhow::Context;
 use tempfile::NamedTempFile;
 
 use crate::cli::homework::runs;
-use crate::files::{FileKind, ReadError, read_any_text};
+use crate::files::{FileKind, ReadError, read_bytes};
 use crate::inbox::{Content, Item, MAY_BE_CLASS, Notes, Opener, Room, printable};
+use epaxos_core::observe::count::size;
 use epaxos_core::timeline::tree::RunTree;
 
 /// A run in a file or in an argument.
@@ -147,16 +148,15 @@ impl<'a> Search<'a> {
 }
 
 fn text_of(file: &Item) -> Result<String, String> {
-    read_any_text(&file.path, FileKind::Lesson).map_err(|error| match error {
+    let bytes = read_bytes(&file.path, FileKind::Lesson).map_err(|error| match error {
         ReadError::Unreadable { source, .. } => format!("{file}: {source}"),
-        _ => format!(
-            "{file} has more than {} MiB, which is the limit",
-            FileKind::Lesson.limit() >> 20
-        ),
-    })
+        _ => format!("{file} has more than {}, which is the limit", size(FileKind::Lesson.limit())),
+    })?;
+    // Links and tokens are ASCII, so any other character may be lost.
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-/// Text has few control characters, in any encoding.
+/// Text has few control characters.
 fn is_binary(text: &str) -> bool {
     let is_odd =
         |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace() && *byte != 0x1b;

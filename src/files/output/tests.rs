@@ -1,4 +1,6 @@
+use std::fs::Permissions;
 use std::os::unix::fs::symlink;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 
 use tempfile::TempDir;
 

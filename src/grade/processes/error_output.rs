@@ -174,11 +174,8 @@ impl ErrorOutput {
 /// Shortens a line, and removes its colours and control characters.
 fn printable(line: &str) -> String {
     let line = line.trim_end().replace('\t', "    ");
-    let mut parts = line.split("\x1b[");
-    let first = parts.next().unwrap_or_default();
-    let rest = parts.map(|part| part.split_once(char::is_alphabetic).map_or("", |(_, rest)| rest));
-    let plain = std::iter::once(first).chain(rest).flat_map(str::chars);
-    let mut plain = plain.map(|c| if shown::is_control(c) { ' ' } else { c });
+    let plain = shown::on_one_line(&strip_ansi_escapes::strip_str(line));
+    let mut plain = plain.chars();
     let start: String = plain.by_ref().take(LINE_MAX).collect();
     format!("{}{}", start.trim_end(), if plain.next().is_some() { "…" } else { "" })
 }

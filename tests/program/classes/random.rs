@@ -146,7 +146,8 @@ fn homework(class: &mut Class, _: usize) -> (Vec<File>, Mark) {
     let between = class.pick(["", "\n", "\r\n> ", "<br>"]);
     let wrapped = pieces(&wins.join("\n\n"), class.random.usize(40..80)).join(between);
     let text = format!("{above}\n{wrapped}\n{below}\n");
-    let utf_16: Vec<_> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let utf_16: Vec<_> =
+        format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let document = docx(&text.replace("<br>", ""));
     let work =
         class.pick([file("work.txt", &text), file("work", utf_16), file("work.docx", document)]);

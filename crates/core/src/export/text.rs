@@ -13,8 +13,7 @@ use epaxos_protocol::message::Envelope;
 
 /// Returns a text on one line, shortened to `most` characters.
 pub fn one_line(text: &str, most: usize) -> String {
-    let plain = |c: char| if shown::is_control(c) { ' ' } else { c };
-    let mut line: String = text.chars().map(plain).take(most).collect();
+    let mut line: String = shown::on_one_line(text).chars().take(most).collect();
     if text.chars().nth(most).is_some() {
         line.pop();
         line.push('…');

@@ -23,6 +23,15 @@ fn plural(thing: &str) -> String {
     }
 }
 
+/// Formats a size limit: `16 MiB`, `1 GiB`.
+pub fn size(bytes: u64) -> String {
+    if bytes >= 1 << 30 && bytes.is_multiple_of(1 << 30) {
+        format!("{} GiB", bytes >> 30)
+    } else {
+        format!("{} MiB", bytes >> 20)
+    }
+}
+
 /// Describes what the monitor lacks of a large replica.
 pub fn left_out(omitted: &epaxos_protocol::snapshot::Omitted) -> String {
     let (keys, instances) = (counted(omitted.keys, "key"), counted(omitted.instances, "instance"));

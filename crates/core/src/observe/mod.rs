@@ -28,6 +28,7 @@ pub mod load;
 pub mod log;
 pub mod members;
 pub(crate) mod message_index;
+pub mod nearest;
 pub mod network;
 pub mod past_conditions;
 pub mod perspective;

@@ -8,6 +8,7 @@ mod quoting;
 #[cfg(test)]
 mod tests;
 
+use crate::observe::nearest::nearest;
 use crate::script::grammar::{ParseError, ScriptCommand};
 use crate::script::typed::quoting::{Quoting, is_step_number, spellings, written_words};
 use crate::script::words::{At, ProposalWord, command_name};
@@ -75,7 +76,6 @@ impl TypedLine {
 /// Returns the error for a word that is no command, with the command that it may mean.
 pub(super) fn unknown_command(word: &str) -> String {
     let (typed, commands) = (word.to_lowercase(), ScriptCommand::list());
-    let similarity = |name: &str| strsim::normalized_damerau_levenshtein(&typed, name);
     let meant = match typed.as_str() {
         "propose" | "write" | "insert" | "update" => Some("put"),
         "read" => Some("get"),
@@ -86,12 +86,11 @@ pub(super) fn unknown_command(word: &str) -> String {
         "kill" => Some("crash"),
         "resume" | "continue" => Some("run"),
         "wait" => Some("settle"),
-        _ => commands
-            .iter()
-            .map(|(name, _)| name.as_str())
-            .filter(|name| similarity(name) >= SIMILARITY_MIN)
-            .filter(|name| !FAULTS.contains(name) || is_slip(&typed, name))
-            .max_by(|one, other| similarity(one).total_cmp(&similarity(other))),
+        _ => {
+            let names = commands.iter().map(|(name, _)| name.as_str());
+            let harmless = names.filter(|name| !FAULTS.contains(name) || is_slip(&typed, name));
+            nearest(&typed, harmless.map(|name| (name, name)), SIMILARITY_MIN)
+        }
     };
     let advice = match meant {
         Some(name) => format!("; did you mean {name}?"),

@@ -105,6 +105,11 @@ fn is_blank(c: char) -> bool {
 /// The most marks in a row. More could cover the lines above.
 const MARKS_MAX: usize = 6;
 
+/// Returns a text with a space in place of each control character.
+pub fn on_one_line(text: &str) -> String {
+    text.replace(is_control, " ")
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::collection::vec;

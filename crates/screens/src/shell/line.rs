@@ -131,7 +131,7 @@ pub fn warning(line: &str) -> Option<String> {
 
 /// Removes the sign that the palette, the lessons and the hints put before a command.
 pub fn without_sign(text: &str) -> &str {
-    let text = text.trim_start_matches('\u{feff}').trim();
+    let text = text.trim();
     text.strip_prefix([':', '>', '→']).unwrap_or(text).trim_start()
 }
 

@@ -4,6 +4,7 @@ use crate::command::UiCommand;
 use crate::shell::action::Action;
 use crate::shell::row::{Row, Syntax};
 use epaxos_core::lesson::BUILT_IN;
+use epaxos_core::observe::nearest::nearest;
 use epaxos_core::script::typed::is_slip;
 use epaxos_protocol::id::ReplicaId;
 
@@ -47,12 +48,12 @@ pub fn abbreviated(text: &str) -> Option<&'static str> {
 
 /// Returns the command that a word resembles, unless that is a script command.
 fn misspelt(word: &str) -> Option<&'static str> {
-    let rated = Row::all()
+    let rows = Row::all()
         .filter(|row| row.name().len().abs_diff(word.len()) <= 2)
         .filter(|row| !does_harm(row) || is_slip(word, row.name()))
-        .map(|row| (strsim::normalized_damerau_levenshtein(word, row.name()), row));
-    let (similarity, row) = rated.max_by(|(one, _), (other, _)| one.total_cmp(other))?;
-    (similarity >= SIMILARITY_MIN && !row.is_script()).then(|| row.name())
+        .map(|row| (row.name(), row));
+    let row = nearest(word, rows, SIMILARITY_MIN)?;
+    (!row.is_script()).then(|| row.name())
 }
 
 /// Whether a command changes the cluster as a key does, or ends it.

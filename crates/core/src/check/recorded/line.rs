@@ -12,6 +12,7 @@ use crate::check::recorded::error::NotATrace;
 use crate::check::recorded::first_form::{self, Operations};
 use crate::check::recorded::notation::request;
 use crate::observe::json_error::name_comment;
+use crate::observe::nearest::nearest;
 use crate::observe::schema::{
     EVENTS, EventSchema, Field, FieldType, NameKind, Presence, Vocabulary,
 };
@@ -281,10 +282,8 @@ fn check_name(name: &str, of: NameKind, text: &str) -> Result<(), String> {
 /// Returns a question that suggests the most similar known word, or an empty text if none is
 /// similar.
 fn suggestion<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> String {
-    let near = known.map(|known| (strsim::normalized_damerau_levenshtein(word, known), known));
-    let nearest = near.max_by(|(one, _), (other, _)| one.total_cmp(other));
-    match nearest.filter(|(similarity, _)| *similarity >= NEAR) {
-        Some((_, known)) => format!(" (did you mean \"{known}\"?)"),
+    match nearest(word, known.map(|name| (name, name)), NEAR) {
+        Some(known) => format!(" (did you mean \"{known}\"?)"),
         None => String::new(),
     }
 }

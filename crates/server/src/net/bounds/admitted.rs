@@ -7,6 +7,7 @@ use crate::net::access::{AUXILIARY, MONITOR};
 use crate::net::bounds::budget::{Account, Charge};
 use crate::net::bounds::{ConnectionHandle, ConnectionState};
 use crate::net::limits::FRAME_MAX;
+use epaxos_core::observe::count::size;
 
 /// The kind of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,7 +94,7 @@ impl AdmittedCall {
         }
         if !bounds.call_bytes.try_add(weight, limits.call_bytes) {
             bounds.calls.lower();
-            return Err(format!("the open calls occupy {} MiB", limits.call_bytes >> 20));
+            return Err(format!("the open calls occupy {}", size(limits.call_bytes as u64)));
         }
         let (admitted, why) = match kind {
             CallKind::Unary => (true, String::new()),
