@@ -61,7 +61,6 @@ const FIXED: &[(&str, &[&str])] = &[
         "it only divides requests among instances, and runs group them at random",
         &["RECENT_ROUNDS", "ROUND_MIN", "PARTS_MAX", "PARTS_WHILE_HOLDING_MAX"],
     ),
-    ("it is retired", &["PREFETCHED"]),
     (
         "it chooses between searches for the same order, which an oracle compares",
         &["KEPT_MIN", "FLOOR_AFTER", "VISITS_MAX", "STALE_MAX", "UNINDEXED_LIMIT_MIN"],

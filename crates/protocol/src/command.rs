@@ -6,7 +6,7 @@ mod notation;
 mod operation;
 #[doc(hidden)]
 pub mod shown;
-mod sweep;
+mod stored_sweep;
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -20,10 +20,9 @@ pub use self::key::{ANSWER_BYTES_MAX, Key, SCANS, Value};
 pub use self::listing::{Listing, PAGE_KEYS_MAX, Page};
 pub use self::notation::{NotAnOperation, text};
 pub use self::operation::{
-    Condition, InvalidTransaction, Operation, Outcome, StateMachine, TRANSACTION_PARTS_MAX,
+    Condition, InvalidTransaction, Operation, Outcome, StateMachine, Sweep, TRANSACTION_PARTS_MAX,
     Transaction, TransactionResult,
 };
-pub use self::sweep::Sweep;
 
 /// The client that sent a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -141,7 +141,7 @@ impl Keys {
     ) -> KeyAccesses {
         self.prefetch_ids(&payload.batch_keys(), |_| {});
         let mut access = |key: &Key, write| KeyAccess { key: self.id(key), write };
-        let has_one_key = |it: &Command| !it.operation.ties_keys();
+        let has_one_key = |it: &Command| !it.operation.ties_keys() && !it.is_sweep();
         if payload.commands().iter().all(has_one_key) {
             let mut access = |operation: &Operation| access(operation.key(), operation.is_write());
             return match payload.commands() {

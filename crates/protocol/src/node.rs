@@ -23,6 +23,7 @@ mod batcher;
 mod clients;
 mod epochs;
 mod gate;
+mod options;
 mod outbox;
 mod split;
 mod stragglers;
@@ -51,49 +52,13 @@ pub use self::action::{Action, NodeReport};
 pub use self::batcher::{BatchLimits, Grouping};
 pub use self::clients::{Request, Requester};
 pub use self::gate::{MessageGate, OpenGate, Passage};
-#[doc(hidden)]
+pub use self::options::NodeOptions;
 pub use self::watch_queue::{ResetReason, WATCHES_MAX, WatchId, WatchRefusal, WatchUpdate};
 
 use self::batcher::Batcher;
 use self::clients::Clients;
 use self::outbox::Outbox;
 use self::watch_queue::Watches;
-
-/// The options of a node, apart from those of its replica. The defaults are those of a server.
-#[derive(Clone, Debug)]
-pub struct NodeOptions {
-    /// The size up to which the node combines requests.
-    pub batch: BatchLimits,
-    /// The number of the first message.
-    pub first_message: u64,
-    /// The number of the first anonymous request. No earlier process of the replica may have used it,
-    /// or a higher one.
-    pub first_request: u64,
-    /// The key at which the replica panics once, for tests of crash handling.
-    pub panic_key: Option<Key>,
-    /// Whether the replica follows the rules of a server while its gate is not paused. Only a program that must
-    /// repeat the steps of a script or a recording turns this off.
-    pub unattended: bool,
-    /// Whether the node proposes the sweeps that free the deduplication records of deleted keys.
-    pub proposes_sweeps: bool,
-    /// Whether the program spreads the work of a large sweep over time, with [`Node::continue_sweep`]. Otherwise
-    /// [`Node::advance`] does it when nothing else waits.
-    pub paces_sweeps: bool,
-}
-
-impl Default for NodeOptions {
-    fn default() -> Self {
-        Self {
-            batch: BatchLimits::SERVER,
-            first_message: 0,
-            first_request: 0,
-            panic_key: None,
-            unattended: true,
-            proposes_sweeps: true,
-            paces_sweeps: false,
-        }
-    }
-}
 
 /// A replica with its gate, its batcher, its clients, and the outputs that wait for the disk. `C` is the
 /// way back to a client.

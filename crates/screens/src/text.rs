@@ -5,7 +5,6 @@ use std::time::Duration;
 use ratatui::style::Style;
 use ratatui::text::Span;
 use unicode_segmentation::UnicodeSegmentation;
-use unicode_truncate::UnicodeTruncateStr;
 use unicode_width::UnicodeWidthStr;
 
 use crate::glyphs;
@@ -40,9 +39,20 @@ pub fn cut(text: &str, columns: usize) -> String {
     if text.width() <= columns {
         return text;
     }
-    let Some(room) = columns.checked_sub(1) else { return String::new() };
-    let (kept, _) = text.unicode_truncate(room);
-    format!("{kept}{}", glyphs::CUT)
+    let mut kept = String::new();
+    let mut used = 0;
+    for grapheme in text.graphemes(true) {
+        let width = grapheme.width();
+        if used + width + 1 > columns {
+            break;
+        }
+        used += width;
+        kept.push_str(grapheme);
+    }
+    if columns > 0 {
+        kept.push(glyphs::CUT);
+    }
+    kept
 }
 
 /// Cuts or pads the text to exactly `columns`, aligned left.

@@ -186,7 +186,7 @@ fn the_debug_log_has_a_crash_its_recovery_and_the_restart() {
     terminal.enter("step", "PreAcceptReply");
     terminal.enter("crash R1", "R1 DOWN");
     terminal.enter("run", "after a recovery");
-    terminal.enter("log", "R1 has crashed");
+    terminal.enter("debug", "R1 has crashed");
     terminal.wait("begins to recover R1.0");
     terminal.wait("has recovered R1.0");
     terminal.enter("restart R1", "R1 has restarted");

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::sweep::SWEEPS;
-use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Page, Sweep, Value};
+use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Page, Value};
 
 /// An operation on the key-value store.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -25,6 +24,21 @@ pub enum Operation {
     #[serde(skip)]
     Sweep(Sweep),
 }
+
+/// The kind of a *sweep*: a command with which replicas free the deduplication records of deleted keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Sweep {
+    /// It has an effect only if it finds enough records.
+    Ordinary,
+    /// It has an effect however few records it finds. No replica proposes one, but stored logs have them.
+    Forced,
+    /// It shrinks the long records of all keys, if the records are still in this
+    /// [generation](crate::replica::Replica::record_generation).
+    Compaction(u64),
+}
+
+/// The hidden key through which a replica orders its sweeps. No client can name it.
+static SWEEPS: Key = Key::new_static("");
 
 impl From<Transaction> for Operation {
     fn from(transaction: Transaction) -> Self {
@@ -123,10 +137,10 @@ impl Operation {
         matches!(self, Self::List(_) | Self::Sweep(_))
     }
 
-    /// Returns whether the operation may concern several keys at once: it is a transaction or a scan.
+    /// Returns whether the operation may concern several keys at once: it is a transaction or a list.
     #[inline]
     pub fn ties_keys(&self) -> bool {
-        matches!(self, Self::Transaction(_) | Self::List(_) | Self::Sweep(_))
+        matches!(self, Self::Transaction(_) | Self::List(_))
     }
 
     /// For a put or a delete, returns the key and its new content.
@@ -227,7 +241,7 @@ impl Transaction {
         match conditions.len() + then.len() + otherwise.len() {
             0 => Err(InvalidTransaction::Empty),
             parts if parts > TRANSACTION_PARTS_MAX => Err(InvalidTransaction::TooLong(parts)),
-            _ if then.iter().chain(&otherwise).any(Operation::ties_keys) => {
+            _ if then.iter().chain(&otherwise).any(|part| part.ties_keys() || part.is_scan()) => {
                 Err(InvalidTransaction::Nested)
             }
             _ => Ok(Self { conditions, then, otherwise }),

@@ -3,6 +3,7 @@
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::timeline::link::Link;
 use epaxos_screens::ids::PaneId;
+use epaxos_screens::outline::Outline;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, UiEffect, key_bindings, picture};
 
 use super::user::User;
@@ -13,8 +14,10 @@ fn visitor(size: (u16, u16)) -> User {
     user
 }
 
+/// Returns the cells, and what the page shows around them.
 fn screen(user: &User) -> String {
-    picture::text(&picture::of(&user.app))
+    let cells = picture::text(&picture::of(&user.app));
+    format!("{cells}\n{:?}", Outline::of(&user.app))
 }
 
 fn enter(user: &mut User, line: &str) {
@@ -29,7 +32,8 @@ fn visible(user: &User) -> Vec<PaneId> {
 #[test]
 fn a_page_offers_nothing_that_it_cannot_do() {
     let mut user = visitor((160, 48));
-    assert!(screen(&user).contains("5 Store   7 Faults") && !screen(&user).contains("quit"));
+    let page = screen(&user);
+    assert!(page.contains("Faults") && !page.contains("Debug") && !page.contains("quit"), "{page}");
     enter(&mut user, "help all");
     let help = user.app.text_to_copy().unwrap();
     assert!(help.contains("\nshare "), "{help}");
@@ -47,12 +51,12 @@ fn a_page_offers_nothing_that_it_cannot_do() {
         assert!(!help.contains(word), "{word}: {help}");
     }
     user.press("Esc");
-    for (begun, absent) in [("run", "run-live"), ("screen l", "log"), ("su", "suspend")] {
+    for (begun, absent) in [("run", "run-live"), ("screen d", "debug"), ("su", "suspend")] {
         user.app.prompt.begin(begun);
         user.press("Tab");
         assert!(!user.app.prompt.text().contains(absent), "{absent}");
     }
-    for line in ["quit", "exit", "suspend", "run-live", "screen log"] {
+    for line in ["quit", "exit", "suspend", "run-live", "screen debug"] {
         user.app.prompt.clear();
         enter(&mut user, line);
         assert!(user.app.prompt.error().is_some(), "{line}");
@@ -108,7 +112,7 @@ fn a_narrow_and_tall_screen_has_panes_above_each_other() {
     user.focus(PaneId::Trace);
     assert_eq!(visible(&user), [PaneId::Cluster, PaneId::Logs, PaneId::Trace]);
     enter(&mut user, "learn 3");
-    assert!(matches!(visible(&user)[..], [PaneId::Lesson, _, _]));
-    user.resize(60, 30);
-    assert_eq!(visible(&user), [PaneId::Lesson]);
+    assert!(matches!(visible(&user)[..], [_, _, PaneId::Lesson]));
+    user.resize(60, 14);
+    assert!(matches!(visible(&user)[..], [_, PaneId::Lesson]));
 }

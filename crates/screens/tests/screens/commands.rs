@@ -144,7 +144,7 @@ fn commands_with_their_own_input_receive_the_next_keys() {
     assert_eq!(user.app.mode, Mode::Filter(PaneId::Trace));
     user.press("Esc");
     enter(&mut user, "why R0.0");
-    user.press("j Enter");
+    user.press("Down Enter");
     assert_eq!((user.shown(), user.app.mode), (Screen::SpaceTime, Mode::Normal));
     enter(&mut user, "what-if");
     assert!(user.app.prompt.text().starts_with("what-if #"));
@@ -194,7 +194,7 @@ fn command_names_are_completed_listed_and_explained() {
 #[test]
 fn pasted_lines_may_contain_screen_commands() {
     let mut user = User::new(LARGE);
-    user.send(ScreenEvent::Paste("put x 1\rscreen log\rput x 2\r".to_owned()));
+    user.send(ScreenEvent::Paste("put x 1\rscreen debug\rput x 2\r".to_owned()));
     assert_eq!(user.shown(), Screen::Debug);
     assert_eq!(user.cluster.view().total().proposals, 2);
 }
@@ -255,7 +255,8 @@ fn the_copy_key_copies_the_selection() {
     assert!(answer.contains("R0.0") && !answer.contains('\n'), "{answer}");
     user.press("Esc i");
     user.type_in("status");
-    assert!(copied(&mut user, "Enter y").starts_with("R0"), "the output is copied unchanged");
+    user.press("Enter");
+    assert!(user.app.text_to_copy().unwrap().starts_with("R0"), "the output is copied unchanged");
 
     let mut user = User::held(LARGE);
     let message = copied(&mut user, "y");

@@ -331,6 +331,7 @@ fn the_last_frame_of_an_idle_axis_says_that_it_waits() {
 fn a_page_of_any_tiny_size_draws_the_dashboard() {
     let run = ["delay 1ms", "burst 4 conflict=100", "sleep 3s", "crash R1"];
     let mut user = after(ClusterConfig::new(5), &run, SMALL);
+    user.app.context.settings.front_end = epaxos_screens::FrontEnd::Page;
     for width in (0..14).chain([30]) {
         for height in (0..14).chain([20, 35]) {
             user.resize(width, height);

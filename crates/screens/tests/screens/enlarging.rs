@@ -65,7 +65,7 @@ fn a_large_view_hides_neither_another_screen_nor_the_stage() {
 #[test]
 fn the_debug_log_points_to_the_logs_and_the_trace() {
     for (offer, pane) in [("Type logs", PaneId::Logs), ("Type trace", PaneId::Trace)] {
-        let mut viewer = Viewer::new(5, SIZES[1].0, &["log"]);
+        let mut viewer = Viewer::new(5, SIZES[1].0, &["debug"]);
         assert_eq!(viewer.user.shown(), Screen::Debug);
         click_on(&mut viewer, offer);
         assert_eq!(visible(&viewer), [pane]);

@@ -200,9 +200,9 @@ fn long_output_can_be_scrolled() {
     user.press("Enter");
     assert!(matches!(user.app.overlay, Some(Overlay::Output(_))));
     let first = user.text();
-    user.press("G");
+    user.press("PageDown");
     assert_ne!(user.text(), first);
-    user.press("g");
+    user.press("PageUp");
     assert_eq!(user.text(), first);
     user.press("Esc");
     assert!(user.app.overlay.is_none());
@@ -225,12 +225,15 @@ fn escape_never_quits_and_control_c_does() {
 fn alt_with_a_key_acts_as_escape_and_the_key() {
     let mut user = User::new(SMALL);
     user.press("i");
-    user.type_in("put x");
     user.press("A-q");
     assert_eq!((user.app.mode, &user.effects[..]), (Mode::Normal, &[UiEffect::Quit][..]));
     user.press("i A-C-z");
     assert_eq!((user.app.mode, &user.effects[1..]), (Mode::Normal, &[UiEffect::Suspend][..]));
-    user.press("i A-b A-d");
+    user.press("i");
+    user.type_in("put x");
+    // In a line, such keys edit it or do nothing, as in a shell.
+    user.press("A-q A-b A-d");
+    assert_eq!(user.effects.len(), 2);
     assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "put "));
 }
 

@@ -160,7 +160,7 @@ fn the_output_of_a_command_can_be_read_completely() {
                 let rows = (area.top()..area.bottom())
                     .map(|y| row(y).map(|at| buffer[at].symbol()).collect::<String>());
                 seen.extend(rows.map(|row| row.trim_end().to_owned()));
-                user.press("j");
+                user.press("Down");
             }
             for line in output.shown() {
                 assert!(

@@ -29,7 +29,7 @@ fn the_name_of_each_tab_leads_to_its_screen() {
         assert_eq!(user.shown(), screen);
     }
     let mut user = User::conflict(LARGE);
-    assert!(command(&mut user, "screen log").contains("[6 Debug]"));
+    assert!(command(&mut user, "screen debug").contains("[6 Debug]"));
 }
 
 #[test]

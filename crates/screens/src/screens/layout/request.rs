@@ -8,7 +8,7 @@ use epaxos_core::lesson::side_pane::SidePane;
 /// The input of a layout.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
-pub(in crate::screens) struct LayoutRequest<'a> {
+pub(crate) struct LayoutRequest<'a> {
     /// The screen.
     pub screen: Screen,
     /// The pane of the screen that has the focus.
@@ -34,7 +34,7 @@ pub(in crate::screens) struct LayoutRequest<'a> {
 
 /// What the displayed step of a lesson asks of the layout.
 #[derive(Clone, Copy)]
-pub(in crate::screens) struct LessonNeeds<'a> {
+pub(crate) struct LessonNeeds<'a> {
     /// The panes that it names, the most important first.
     pub panes: &'a [SidePane],
     /// Returns the height that its question needs at a width.

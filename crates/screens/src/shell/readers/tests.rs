@@ -40,7 +40,7 @@ fn commands_of_the_screen_read_their_arguments() {
         ("observer R2", Action::Observe(Some(ReplicaId(2)))),
         ("observer all", Action::Observe(None)),
         ("theme contrast", Action::Theme(Theme::Contrast)),
-        ("filter  key:x  !Commit", Action::Filter("key:x  !Commit".to_owned())),
+        ("filter  key:x  !Commit", Action::Filter("key:x !Commit".to_owned())),
         ("filter", Action::Key(UiCommand::OpenFilter)),
         ("q", Action::Key(UiCommand::Quit)),
         ("QUIT", Action::Key(UiCommand::Quit)),
@@ -93,7 +93,7 @@ fn errors_of_time_travel_name_the_problem() {
     assert!(error("what-if explode").ends_with("for example: what-if #1 drop"));
     assert!(error("what-if add 'put x 2'").contains("@R1"));
     assert!(error("what-if change nonsense").contains("nonsense"));
-    assert!(error("what-if #many drop").contains("many"));
+    assert!(error("what-if many drop").contains("many"));
     for name in ["start", "now", "end", "12abc", "7", "'#3'"] {
         let error = error(&format!("bookmark {name}"));
         assert!(error.contains("another meaning in goto"), "{error}");
