@@ -106,7 +106,7 @@ impl Config {
 
     /// Reads the first `replicas` endpoints of a configuration file. The default is its field `n`,
     /// or else all.
-    pub fn read_first(path: &Path, replicas: Option<usize>) -> Result<Self, ConfigError> {
+    pub(crate) fn read_first(path: &Path, replicas: Option<usize>) -> Result<Self, ConfigError> {
         Self::parse(path, &files::read_text(path, FileKind::Configuration)?, replicas)
     }
 

@@ -10,14 +10,14 @@
 pub(crate) mod atomic;
 mod claims;
 mod error;
-pub mod fields;
+pub(crate) mod fields;
 mod input;
 mod kind;
 pub(crate) mod large;
-pub mod output;
+pub(crate) mod output;
 pub(crate) mod streams;
 
-pub use crate::files::error::ReadError;
+pub(crate) use crate::files::error::ReadError;
 pub(crate) use crate::files::input::{has_standard_input, open_dialogue};
-pub use crate::files::input::{list_folder, open_lines, read_bytes, read_text};
-pub use crate::files::kind::FileKind;
+pub(crate) use crate::files::input::{list_folder, open_lines, read_bytes, read_text};
+pub(crate) use crate::files::kind::FileKind;

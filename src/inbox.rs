@@ -18,18 +18,18 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-pub use crate::inbox::class::is_class;
-pub use crate::inbox::item::{Content, Item, resolved};
-pub use crate::inbox::names::{is_archive_name, is_document_name, printable, quoted};
-pub use crate::inbox::opener::{Notes, Opener};
-pub use crate::inbox::room::Room;
+pub(crate) use crate::inbox::class::is_class;
+pub(crate) use crate::inbox::item::{Content, Item, resolved};
+pub(crate) use crate::inbox::names::{is_archive_name, is_document_name, printable, quoted};
+pub(crate) use crate::inbox::opener::{Notes, Opener};
+pub(crate) use crate::inbox::room::Room;
 
 use crate::inbox::mail::{Head, Sender};
 use crate::inbox::sites::SiteName;
 
 /// The work of a class.
 #[derive(Debug, Default)]
-pub struct Inbox {
+pub(crate) struct Inbox {
     /// The students by name.
     pub students: BTreeMap<String, Student>,
     /// A sentence about each file that belongs to nobody.
@@ -40,7 +40,7 @@ pub struct Inbox {
 
 /// What one student has handed in.
 #[derive(Debug, Default)]
-pub struct Student {
+pub(crate) struct Student {
     pub uploads: Vec<Upload>,
     pub notes: Notes,
     /// Whether a course site names the student. A mere file may as well be the teacher's.
@@ -49,22 +49,22 @@ pub struct Student {
 
 impl Student {
     /// Returns whether the uploads may hold the work of several people, as a folder `late` does.
-    pub fn may_be_several(&self) -> bool {
+    pub(crate) fn may_be_several(&self) -> bool {
         let mut contents = self.uploads.iter().map(|upload| upload.item.content());
         !self.is_enrolled && contents.any(|own| matches!(own, Content::Folder | Content::Archive))
     }
 }
 
 /// The doubt about a folder or an archive that stands alone.
-pub const MAY_BE_CLASS: &str = "this counts as one student; if it is the class, name the folder with their files \
+pub(crate) const MAY_BE_CLASS: &str = "this counts as one student; if it is the class, name the folder with their files \
                                 (unpack an archive first)";
 
 /// The failure of a command whose inbox [lacks students](Inbox::lacks_students).
-pub const LACKS_STUDENTS: &str = "a file with the work of several students was not read";
+pub(crate) const LACKS_STUDENTS: &str = "a file with the work of several students was not read";
 
 /// A file or a folder of a student.
 #[derive(Clone, Debug)]
-pub struct Upload {
+pub(crate) struct Upload {
     pub item: Item,
     /// Its name before a course site has changed it.
     pub own_name: String,
@@ -80,7 +80,7 @@ impl Upload {
 
 impl Inbox {
     /// Reads a folder or a single file, without the files `of_teacher`. Unpacks into `room`, if there is one.
-    pub fn read(path: &Path, of_teacher: &[&Path], room: Option<&Room>) -> io::Result<Self> {
+    pub(crate) fn read(path: &Path, of_teacher: &[&Path], room: Option<&Room>) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
         let mut items = if path.is_file() {
             vec![Item::named(&path)]
@@ -96,7 +96,7 @@ impl Inbox {
     }
 
     /// Reads an archive as the folder from which it was made.
-    pub fn read_packed(archive: &Item, room: &Room) -> Self {
+    pub(crate) fn read_packed(archive: &Item, room: &Room) -> Self {
         let mut inbox = Self::default();
         let mut entries = inbox.parts(archive, Some(room));
         while let [only] = &entries[..]

@@ -7,33 +7,26 @@
 //! * [`epaxos_screens`]: the monitor, without a terminal
 //! * [`epaxos_server`]: a replica as a gRPC server, and the client of a cluster
 
-// The public items serve the program and its tests, and those of a release keep working. The modules in
-// reading order:
-//
-// * `tui` runs the screens in a terminal.
-// * `grade` tests other implementations of a replica, `bench` measures clusters under load, and `tools` has
-//   the logic of the other subcommands. `inbox` finds the work of each student among the files of a class.
-// * `files` reads and writes the files that a user names, `config` reads the addresses of the replicas, and
-//   `cli` is the command line.
-//
-// `docs/ARCHITECTURE.md` follows one command through the packages.
+#![warn(unreachable_pub)]
 
-#[cfg_attr(doc, doc(hidden))]
-pub mod bench;
-#[cfg_attr(doc, doc(hidden))]
+// The public modules serve the program and its tests. `docs/ARCHITECTURE.md` follows one command through the packages.
+
+// `cli` is the command line, and `tui` runs the screens in a terminal.
 pub mod cli;
-#[cfg_attr(doc, doc(hidden))]
-pub mod config;
-#[cfg_attr(doc, doc(hidden))]
-pub mod files;
-#[cfg_attr(doc, doc(hidden))]
-pub mod grade;
-#[cfg_attr(doc, doc(hidden))]
-pub mod tools;
-#[cfg_attr(doc, doc(hidden))]
 pub mod tui;
 
+// `grade` tests other implementations of a replica, and `inbox` finds the work of each student among the files of a
+// class.
+mod grade;
 mod inbox;
+
+// `bench` measures clusters under load, and `tools` has the logic of the other subcommands.
+pub mod bench;
+pub mod tools;
+
+// `files` reads and writes the files that a user names, and `config` reads the addresses of the replicas.
+pub mod config;
+mod files;
 
 /// What a test from `export rust` imports to read a cluster.
 pub mod control {

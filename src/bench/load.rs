@@ -92,7 +92,7 @@ impl Progress {
     }
 
     /// Whether the measurement was ended early.
-    pub fn is_ended(&self) -> bool {
+    pub(crate) fn is_ended(&self) -> bool {
         self.ended.is_cancelled()
     }
 }

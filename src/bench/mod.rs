@@ -8,8 +8,8 @@
 
 pub mod due;
 pub mod load;
-pub mod plot;
-pub mod report;
+pub(crate) mod plot;
+pub(crate) mod report;
 pub mod sample;
 pub mod wide_area;
 pub mod workload;
@@ -86,7 +86,7 @@ pub struct BenchmarkStage {
 }
 
 /// The name of the stage in which the cluster has a monitor.
-pub const WATCHED_STAGE: &str = "cluster with monitor";
+pub(crate) const WATCHED_STAGE: &str = "cluster with monitor";
 
 impl BenchmarkTarget {
     fn endpoints(&self) -> Vec<String> {

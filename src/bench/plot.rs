@@ -58,7 +58,7 @@ pub(crate) fn sites(report: &WideAreaReport, conflicts: &str) -> Result<String> 
 }
 
 /// Draws the distribution of the latencies, and the throughput over time.
-pub fn load(title: &str, sample: &Sample) -> Result<String> {
+pub(crate) fn load(title: &str, sample: &Sample) -> Result<String> {
     picture(title, |area| {
         let (left, right) = area.split_horizontally(SIZE.0 / 2);
         let percents = (0..1000).map(|permille| f64::from(permille) / 10.0);

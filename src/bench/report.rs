@@ -15,7 +15,7 @@ use epaxos_server::replica::stats::ReplicaStats;
 
 /// The results of a benchmark. Each figure is the median over all rounds.
 #[derive(Clone, Debug)]
-pub struct BenchmarkReport<'a> {
+pub(crate) struct BenchmarkReport<'a> {
     /// The plan of the benchmark.
     pub plan: &'a BenchmarkPlan,
     /// A description of the cluster.
@@ -69,7 +69,7 @@ impl BenchmarkReport<'_> {
     }
 
     /// Returns the report as a table.
-    pub fn table(&self) -> String {
+    pub(crate) fn table(&self) -> String {
         let mut out = String::new();
         let _ = writeln!(out, "{}", self.cluster);
         let _ = writeln!(out, "{}\n", describe(&self.plan.load));
@@ -168,7 +168,7 @@ impl BenchmarkReport<'_> {
     }
 
     /// Returns the report as JSON. Times are in microseconds.
-    pub fn to_json(&self) -> Value {
+    pub(crate) fn to_json(&self) -> Value {
         let part = |part: Part| {
             self.figure(part, |it| Some(it.sample.throughput())).map(|throughput| {
                 let latency = |percent| {

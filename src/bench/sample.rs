@@ -16,7 +16,7 @@ pub struct Sample {
 }
 
 /// The resolution of the throughput over time.
-pub const INTERVAL: Duration = Duration::from_millis(100);
+pub(crate) const INTERVAL: Duration = Duration::from_millis(100);
 
 impl Default for Sample {
     fn default() -> Self {
@@ -26,12 +26,12 @@ impl Default for Sample {
 
 impl Sample {
     /// Records an answer.
-    pub fn record(&mut self, latency: Duration) {
+    pub(crate) fn record(&mut self, latency: Duration) {
         self.latency.saturating_record(u64::try_from(latency.as_nanos()).unwrap_or(u64::MAX));
     }
 
     /// Records that the last `count` answers arrived at the present end of the period.
-    pub fn record_arrivals(&mut self, count: u64) {
+    pub(crate) fn record_arrivals(&mut self, count: u64) {
         let index = usize::try_from(self.time.as_millis() / INTERVAL.as_millis()).unwrap_or(0);
         self.intervals.resize(self.intervals.len().max(index + 1), 0);
         self.intervals[index] += u32::try_from(count).unwrap_or(0);
@@ -43,7 +43,7 @@ impl Sample {
     }
 
     /// Adds the sample of another client for the same period.
-    pub fn add(&mut self, other: &Sample) {
+    pub(crate) fn add(&mut self, other: &Sample) {
         self.time = self.time.max(other.time);
         self.intervals.resize(self.intervals.len().max(other.intervals.len()), 0);
         self.intervals.iter_mut().zip(&other.intervals).for_each(|(own, other)| *own += other);
@@ -51,14 +51,14 @@ impl Sample {
     }
 
     /// Returns the number of answers per second.
-    pub fn throughput(&self) -> f64 {
+    pub(crate) fn throughput(&self) -> f64 {
         #[expect(clippy::cast_precision_loss, reason = "the number of answers is small")]
         let answered = self.answered() as f64;
         if self.time.is_zero() { 0.0 } else { answered / self.time.as_secs_f64() }
     }
 
     /// Returns the latency that this percentage of the answers does not exceed.
-    pub fn percentile(&self, percent: f64) -> Duration {
+    pub(crate) fn percentile(&self, percent: f64) -> Duration {
         Duration::from_nanos(self.latency.value_at_percentile(percent))
     }
 }
@@ -69,7 +69,7 @@ pub(super) fn histogram() -> Histogram<u64> {
 }
 
 /// Returns the median. For an even count, returns the lower of the two middle numbers.
-pub fn median(mut numbers: Vec<f64>) -> f64 {
+pub(crate) fn median(mut numbers: Vec<f64>) -> f64 {
     numbers.sort_by(f64::total_cmp);
     numbers.get((numbers.len().max(1) - 1) / 2).copied().unwrap_or(0.0)
 }

@@ -128,7 +128,7 @@ impl WideAreaReport {
     }
 
     /// Returns the report as a table.
-    pub fn table(&self) -> String {
+    pub(crate) fn table(&self) -> String {
         let width = self.sites.iter().map(|site| site.site.chars().count()).fold(5, usize::max);
         // Only the clients of the leader's own site make no detour.
         let by_time = |one: &&SiteResult, other: &&SiteResult| {

@@ -33,7 +33,7 @@ impl Default for Workload {
 
 /// The sequence of operations of one client.
 #[derive(Clone, Debug)]
-pub struct RandomOperations {
+pub(crate) struct RandomOperations {
     shared: Key,
     keys: Arc<[Key]>,
     /// The cumulative shares of the keys, up to 1. Empty if all keys have the same share.
@@ -46,7 +46,7 @@ pub struct RandomOperations {
 
 impl Workload {
     /// Returns the operations of client number `client` out of `clients`.
-    pub fn operations(&self, client: usize, clients: usize) -> RandomOperations {
+    fn operations(&self, client: usize, clients: usize) -> RandomOperations {
         let skewed = self.zipf > 0.0;
         let all = 0..self.keys.max(1);
         let own = |key: &usize| self.shares_keys(clients) || key % clients == client;
@@ -98,7 +98,7 @@ impl Workload {
 
 impl RandomOperations {
     /// Returns the next operation.
-    pub fn next_operation(&mut self) -> Operation {
+    pub(crate) fn next_operation(&mut self) -> Operation {
         let key = if self.conflict > 0.0 && self.rng.f64() < self.conflict {
             self.shared.clone()
         } else {

@@ -2,23 +2,23 @@
 //!
 //! The doc comments of commands, options and values are their help texts.
 
-pub mod attach;
-pub mod backup;
-pub mod behaviour;
-pub mod bench;
-pub mod certs;
-pub mod class;
-pub mod first;
-pub mod host;
-pub mod known;
-pub mod members;
-pub mod outputs;
-pub mod propose;
-pub mod replica;
-pub mod screen;
-pub mod size;
-pub mod status;
-pub mod tls;
+pub(crate) mod attach;
+pub(crate) mod backup;
+pub(crate) mod behaviour;
+pub(crate) mod bench;
+pub(crate) mod certs;
+pub(crate) mod class;
+mod first;
+pub(crate) mod host;
+pub(crate) mod known;
+pub(crate) mod members;
+pub(crate) mod outputs;
+pub(crate) mod propose;
+pub(crate) mod replica;
+pub(crate) mod screen;
+pub(crate) mod size;
+pub(crate) mod status;
+pub(crate) mod tls;
 
 use std::ffi::OsString;
 use std::num::NonZero;
@@ -55,7 +55,7 @@ use epaxos_core::script::topology;
 /// replicas communicate over gRPC on the loopback interface.
 #[derive(Debug, Parser)]
 #[command(name = "epaxos-tui", version = env!("PROGRAM_VERSION"), after_help = EXAMPLES, args_conflicts_with_subcommands = true)]
-pub struct Arguments {
+pub(crate) struct Arguments {
     /// The command; `None` opens the monitor.
     #[command(subcommand)]
     pub command: Option<CliCommand>,
@@ -72,7 +72,7 @@ pub struct Arguments {
 
 /// A command of the program.
 #[derive(Debug, Subcommand)]
-pub enum CliCommand {
+pub(crate) enum CliCommand {
     /// Run a script on a new cluster, and print the trace
     #[command(after_help = RUN_EXAMPLES)]
     Run {
@@ -226,7 +226,7 @@ pub enum CliCommand {
 
 /// The arguments of `check`.
 #[derive(Clone, Debug, Args)]
-pub struct CheckArguments {
+pub(crate) struct CheckArguments {
     /// Trace with one JSON object per line, or history of Jepsen; - for standard input
     pub trace: PathBuf,
     /// Begin each register of a history with VALUE, in EDN or JSON [default: nil]
@@ -248,7 +248,7 @@ pub struct CheckArguments {
 
 /// The arguments of `film`.
 #[derive(Clone, Debug, Args)]
-pub struct FilmArguments {
+pub(crate) struct FilmArguments {
     /// Script file; - for standard input
     pub script: PathBuf,
     /// Write the animation to FILE
@@ -273,7 +273,7 @@ pub struct FilmArguments {
 
 /// The arguments of `learn`.
 #[derive(Clone, Debug, Args)]
-pub struct LearnArguments {
+pub(crate) struct LearnArguments {
     /// Number, name or file of the lesson or challenge; several with --export
     #[arg(value_parser = KnownValues::new(PathBufValueParser::new(), lessons_and_challenges()), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
     pub lesson: Vec<PathBuf>,
@@ -297,7 +297,7 @@ pub struct LearnArguments {
 /// The arguments of `grade`.
 #[derive(Clone, Debug, Args)]
 #[command(mut_args(screen::hidden))]
-pub struct GradeArguments {
+pub(crate) struct GradeArguments {
     /// Suites (part-a, part-b, part-c, efficiency, faults), files in the format of lessons, or numbers or
     /// names of lessons
     #[arg(required_unless_present = "starter", value_parser = KnownValues::new(PathBufValueParser::new(), scenarios()), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
@@ -354,7 +354,7 @@ pub struct GradeArguments {
 
 impl GradeArguments {
     /// Returns the options that a test needs to run again in the same way.
-    pub fn rerun_options(&self) -> Vec<String> {
+    pub(crate) fn rerun_options(&self) -> Vec<String> {
         let start = self.start.as_deref().unwrap_or_default().to_string_lossy().into_owned();
         let idle_timeout = humantime::format_duration(self.idle_timeout).to_string();
         let options = [
@@ -373,7 +373,7 @@ const IDLE_TIMEOUT: &str = "250ms";
 /// The arguments of `sim`.
 #[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each one is a switch")]
-pub struct SimArguments {
+pub(crate) struct SimArguments {
     /// Simulate one run for each seed from A to B, without B
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "0..10000")]
     pub seeds: Seeds,
@@ -414,7 +414,7 @@ pub struct SimArguments {
 
 /// A range of seeds.
 #[derive(Clone, Debug)]
-pub struct Seeds(pub Range<u64>);
+pub(crate) struct Seeds(pub Range<u64>);
 
 fn parse_seeds(text: &str) -> Result<Seeds, String> {
     let expected = || "expected two numbers, the first one smaller, such as 0..10000".to_owned();
@@ -426,7 +426,7 @@ fn parse_seeds(text: &str) -> Result<Seeds, String> {
 
 /// The options of a new cluster in this process.
 #[derive(Clone, Debug, Args)]
-pub struct ClusterArguments {
+pub(crate) struct ClusterArguments {
     /// Start N replicas: 3, 5, 7 or 9 [default: 5, or the number of replicas in --config]
     #[arg(long, value_name = "N", value_parser = KnownValues::new(parse_cluster_size, SIZES), hide_possible_values = true, help_heading = "Cluster")]
     pub replicas: Option<usize>,

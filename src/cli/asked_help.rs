@@ -9,7 +9,7 @@ use clap::Command;
 use clap::error::ErrorKind;
 
 /// Returns the error for a command line. It is the parser's own, unless that is a help which nobody has asked for.
-pub fn checked(error: clap::Error, command: &Command, words: &[OsString]) -> clap::Error {
+pub(crate) fn checked(error: clap::Error, command: &Command, words: &[OsString]) -> clap::Error {
     let is_help = |error: &clap::Error| error.kind() == ErrorKind::DisplayHelp;
     let shows_help = |at: &usize| {
         let word = words[*at].as_encoded_bytes();

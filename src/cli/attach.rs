@@ -16,7 +16,7 @@ use epaxos_server::live::cluster::{LiveCluster, own_name};
 use epaxos_server::live::remote::AttachOptions;
 
 /// Attaches to a cluster, and shows it in the monitor until the user quits.
-pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
     let listed = read_config(&arguments.config, arguments.first.replicas)?;
     let options = options(&listed, &arguments.tls, arguments.read_only)?;
     let replicas = options.endpoints.len();

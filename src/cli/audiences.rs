@@ -6,7 +6,7 @@ use clap::Command;
 
 /// Replaces the list of commands in the help of the program. The manual pages and the completions omit
 /// hidden commands, so they must not be made from the result.
-pub fn with_audiences(program: Command) -> Command {
+pub(crate) fn with_audiences(program: Command) -> Command {
     let heading = *program.get_styles().get_header();
     let rows = rows(&program);
     let mut list = format!("{heading}Commands:{heading:#}\n");

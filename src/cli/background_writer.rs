@@ -12,7 +12,7 @@ use tracing_subscriber::fmt::MakeWriter;
 
 /// A handle to the writer thread. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct BackgroundWriter {
+pub(crate) struct BackgroundWriter {
     queue: SyncSender<Item>,
     lost: Arc<AtomicU64>,
 }
@@ -27,7 +27,7 @@ enum Item {
 
 impl BackgroundWriter {
     /// Starts a thread that writes to `out`.
-    pub fn start(name: &str, out: impl Write + Send + 'static) -> io::Result<Self> {
+    pub(crate) fn start(name: &str, out: impl Write + Send + 'static) -> io::Result<Self> {
         let (queue, queued) = sync_channel(QUEUE);
         let lost = Arc::new(AtomicU64::new(0));
         let lost_by_thread = lost.clone();
@@ -37,20 +37,20 @@ impl BackgroundWriter {
     }
 
     /// Queues text of `lines` lines. If the queue is full, the lines are lost.
-    pub fn print(&self, text: String, lines: u64) {
+    pub(crate) fn print(&self, text: String, lines: u64) {
         if lines > 0 && self.queue.try_send(Item::Text(text, lines)).is_err() {
             self.lost.fetch_add(lines, Ordering::Relaxed);
         }
     }
 
     /// Returns the number of lost lines.
-    pub fn lost(&self) -> u64 {
+    pub(crate) fn lost(&self) -> u64 {
         self.lost.load(Ordering::Relaxed)
     }
 
     /// Waits until the queued text is written, for at most 1 s: the reader may have stopped.
     /// Returns whether the last text was written.
-    pub fn finish(&self) -> bool {
+    pub(crate) fn finish(&self) -> bool {
         let (confirm, confirmed) = sync_channel(1);
         for _ in 0..FINISH_POLLS {
             if self.queue.try_send(Item::Flush(confirm.clone())).is_ok() {
@@ -80,7 +80,7 @@ fn write_all(mut out: impl Write, queued: &Receiver<Item>, lost: &AtomicU64) {
 
 /// A log line. The writer prints it when the line is complete.
 #[derive(Debug)]
-pub struct LogLine<'a> {
+pub(crate) struct LogLine<'a> {
     writer: &'a BackgroundWriter,
     line: Vec<u8>,
 }

@@ -29,7 +29,7 @@ use epaxos_server::storage::restore;
 use epaxos_server::storage::survivor::Survivor;
 
 /// Writes a backup. A file gets its name only when it is complete and on the disk.
-pub fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
+pub(crate) fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
     let path = &arguments.file;
     // This waits for the reader of a named pipe, so a signal must still end the process.
     let stream = large::open_stream("the backup", path).map_err(write_error)?;
@@ -125,7 +125,7 @@ fn only_replica(data: &Path) -> anyhow::Result<PathBuf> {
 }
 
 /// Prepares a replica of a new cluster. Holds only one item of the backup in memory.
-pub fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
+pub(crate) fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
     let RestoreArguments { file, config, first, id, data } = arguments;
     let config = read_config(config, first.replicas)?;
     let replicas = config.endpoints.len();

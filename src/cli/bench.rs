@@ -35,7 +35,7 @@ use epaxos_server::net::limits::VALUE_MAX;
 use epaxos_server::replica::stats::ReplicaStats;
 
 /// Runs the measurement, shows its progress, and prints a report.
-pub fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
     let mut options = cluster_options(arguments.replicas, REPLICAS_DEFAULT, &arguments.behaviour)?;
     options.hold_after = arguments.behaviour.hold_after(Some(HOLD_AFTER));
     options.data.clone_from(&arguments.data);

@@ -28,7 +28,7 @@ struct CertificateRequest {
 }
 
 /// Issues the certificates that the arguments ask for, and prints their files.
-pub fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
     let CertsArguments { folder, client, id, renew, days, .. } = arguments;
     let mut requests = requests(arguments)?;
     let validity = Validity { now: now(), period: DAY * *days };

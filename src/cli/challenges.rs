@@ -44,7 +44,7 @@ pub(super) struct Judge {
 
 impl Judge {
     /// Checks a challenge. Returns a line about it.
-    pub fn check_challenge(&mut self, word: &Path, text: &str) -> anyhow::Result<String> {
+    pub(crate) fn check_challenge(&mut self, word: &Path, text: &str) -> anyhow::Result<String> {
         let (name, start) = self.named.insert((word.display().to_string(), None));
         self.unused.push(name.clone());
         let challenge = parse(word, text)?;
@@ -54,7 +54,11 @@ impl Judge {
     }
 
     /// Checks the runs from a file, or else from an argument. Returns a line about each.
-    pub fn check_runs(&mut self, file: Option<&Path>, runs: Vec<Found>) -> anyhow::Result<String> {
+    pub(crate) fn check_runs(
+        &mut self,
+        file: Option<&Path>,
+        runs: Vec<Found>,
+    ) -> anyhow::Result<String> {
         self.runs += 1;
         let name =
             file.map_or_else(|| format!("run {}", self.runs), |file| file.display().to_string());

@@ -19,7 +19,7 @@ use epaxos_screens::ids::Screen;
 
 /// Checks a file, and prints the result. Fails if the file shows a violation, or if that stays
 /// undecided.
-pub fn run(arguments: &CheckArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &CheckArguments) -> anyhow::Result<()> {
     let initial = arguments.initial.as_deref().map(jepsen::value).transpose();
     let initial = initial.map_err(|reason| UsageError(format!("--initial: {reason}")))?.flatten();
     let (report, hint) = report(&arguments.trace, initial.as_ref())?;

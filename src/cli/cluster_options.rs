@@ -19,7 +19,7 @@ use epaxos_server::ClusterOptions;
 use epaxos_server::security::credentials::AccessPolicy;
 
 /// Reads a configuration file named on the command line. `replicas` is the option `--replicas`.
-pub fn read_config(path: &Path, replicas: Option<usize>) -> Result<Config, UsageError> {
+pub(crate) fn read_config(path: &Path, replicas: Option<usize>) -> Result<Config, UsageError> {
     let config =
         Config::read_first(path, replicas).map_err(|error| UsageError(error.to_string()))?;
     warn_about(path, &config.warnings);
@@ -27,7 +27,7 @@ pub fn read_config(path: &Path, replicas: Option<usize>) -> Result<Config, Usage
 }
 
 /// Checks that the configuration lists a replica.
-pub fn check_listed(config: &Config, id: u8) -> Result<(), UsageError> {
+pub(crate) fn check_listed(config: &Config, id: u8) -> Result<(), UsageError> {
     let replicas = config.endpoints.len();
     if usize::from(id) < replicas {
         return Ok(());
@@ -37,7 +37,7 @@ pub fn check_listed(config: &Config, id: u8) -> Result<(), UsageError> {
 }
 
 /// Returns the options of the cluster in this process.
-pub fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterOptions> {
+pub(crate) fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterOptions> {
     let config = arguments.config.as_deref().map(|path| read_config(path, arguments.replicas));
     let config = config.transpose()?;
     let replicas = config.as_ref().map(|config| config.endpoints.len()).or(arguments.replicas);
@@ -54,7 +54,7 @@ pub fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterO
 
 /// Returns the options of the cluster of a script. Scripts name instances and messages, so by default
 /// these must not depend on timing.
-pub fn script_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterOptions> {
+pub(crate) fn script_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterOptions> {
     let Behaviour { batch, quorum, .. } = arguments.behaviour;
     Ok(ClusterOptions {
         batch,
@@ -64,7 +64,7 @@ pub fn script_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterOpt
 }
 
 /// Returns a built-in topology, or reads one from a file.
-pub fn read_topology(word: &Path) -> Result<Arc<Topology>, UsageError> {
+pub(crate) fn read_topology(word: &Path) -> Result<Arc<Topology>, UsageError> {
     if let Some(built_in) = word.to_str().and_then(topology::named) {
         return Ok(built_in.into());
     }
@@ -76,7 +76,7 @@ pub fn read_topology(word: &Path) -> Result<Arc<Topology>, UsageError> {
 }
 
 /// Returns the number of replicas that the arguments request or imply, if any.
-pub fn cluster_size(
+pub(crate) fn cluster_size(
     requested: Option<usize>,
     topology: Option<&Topology>,
     single_acceptor: bool,
@@ -93,7 +93,7 @@ pub fn cluster_size(
 
 /// Returns the options of a cluster without its endpoints. It has `default` replicas, unless the
 /// arguments request or imply another number.
-pub fn cluster_options(
+pub(crate) fn cluster_options(
     requested: Option<usize>,
     default: usize,
     behaviour: &Behaviour,

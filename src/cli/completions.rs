@@ -12,7 +12,7 @@ use crate::cli::arguments::Arguments;
 use crate::cli::arguments::known::{EXPORTS, lessons_and_challenges, scenarios};
 
 /// Returns the completion script for a shell.
-pub fn script(shell: Shell) -> String {
+pub(crate) fn script(shell: Shell) -> String {
     let mut command = without_files(Arguments::command());
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut command, NAME, &mut script);

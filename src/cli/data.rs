@@ -10,7 +10,7 @@ use epaxos_server::storage::summary::StorageSummary;
 
 /// Verifies each file of a replica in `folder`, which may be the folder of one replica. Prints the
 /// summaries of the valid ones, and returns an error if there is no file or an invalid one.
-pub fn run(folder: &Path, json: bool) -> anyhow::Result<()> {
+pub(crate) fn run(folder: &Path, json: bool) -> anyhow::Result<()> {
     let unreadable = || format!("cannot read {}", folder.display());
     let mut files = replica_folders(folder).with_context(unreadable)?;
     if has_data(folder).with_context(unreadable)? {

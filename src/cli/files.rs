@@ -22,7 +22,7 @@ use epaxos_server::live::cluster::LiveCluster;
 
 /// The output files of a run. They are opened before the cluster starts, so that an unwritable path
 /// is reported before there are results to lose.
-pub struct OutputFiles {
+pub(crate) struct OutputFiles {
     trace: Option<Arc<Mutex<TracePrinter<BufWriter<OutputStream>>>>>,
     record: Option<OutputStream>,
     recording: Option<Arc<Mutex<RecordingWriter>>>,
@@ -72,7 +72,7 @@ impl RecordingWriter {
 
 impl OutputFiles {
     /// Opens the files named in the arguments, for a cluster of `replicas`.
-    pub fn create(arguments: &OutputArguments, replicas: usize) -> anyhow::Result<Self> {
+    pub(crate) fn create(arguments: &OutputArguments, replicas: usize) -> anyhow::Result<Self> {
         // Opening can truncate a file, so all conflicts between paths are checked first.
         let claim = |role: &str, file: Option<&PathBuf>| {
             file.map(|file| Claim::new(role, file)).transpose().map_err(write_error)
@@ -109,14 +109,14 @@ impl OutputFiles {
     }
 
     /// Starts the recording of a new cluster, if the arguments request one.
-    pub fn record(&mut self, cluster: &mut LiveCluster) {
+    pub(crate) fn record(&mut self, cluster: &mut LiveCluster) {
         if let Some(recorder) = self.recorder(&cluster.view().config) {
             cluster.on_events(recorder);
         }
     }
 
     /// Like [`OutputFiles::record`], but returns the function that must receive the events.
-    pub fn recorder(
+    pub(crate) fn recorder(
         &mut self,
         config: &ClusterConfig,
     ) -> Option<impl FnMut(&ClusterEvent, &View) + Send + use<>> {
@@ -134,7 +134,7 @@ impl OutputFiles {
     }
 
     /// Returns a function that writes lines of the trace, if the arguments request a trace.
-    pub fn tracer(&self) -> impl FnMut(&[TraceLine]) + Send + use<> {
+    pub(crate) fn tracer(&self) -> impl FnMut(&[TraceLine]) + Send + use<> {
         let trace = self.trace.clone();
         move |lines| {
             if let Some(printer) = &trace
@@ -148,7 +148,7 @@ impl OutputFiles {
     }
 
     /// Completes all files at the end of the run. After an error, it still writes the other files.
-    pub fn finish(self, view: &View) -> anyhow::Result<()> {
+    pub(crate) fn finish(self, view: &View) -> anyhow::Result<()> {
         let mut failed = Vec::new();
         let mut check = |written: Result<(), String>| failed.extend(written.err());
         if let Some(printer) = self.trace

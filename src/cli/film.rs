@@ -188,7 +188,7 @@ fn animation(frames: &[(Duration, Buffer)], theme: Theme) -> anyhow::Result<Stri
 }
 
 /// Plays the script, and writes the animation.
-pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let script = read_text(&arguments.script, FileKind::Script)?;
     let options = script_options(&arguments.cluster)?;
     let room = ClusterRoom::require(&options, resources::processors())?;

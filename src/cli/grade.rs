@@ -22,7 +22,7 @@ use crate::grade::submission::{PROGRAM, folder_names, start_command};
 use crate::grade::{Setup, StartCommand, kill_all};
 
 /// Runs the scenarios, and prints a report for each or the gradebook of a class.
-pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     match &arguments.starter[..] {
         [language, folder] => starter::write(language, Path::new(folder)),
         _ if arguments.class.is_given() => class::run(arguments),

@@ -44,7 +44,7 @@ struct Served {
 
 impl Host {
     /// Serves a cluster on a thread, and writes its run to the output files.
-    pub fn serve(&mut self, mut cluster: LiveCluster) -> anyhow::Result<ClusterLink> {
+    pub(crate) fn serve(&mut self, mut cluster: LiveCluster) -> anyhow::Result<ClusterLink> {
         if let Some(files) = &mut self.files {
             cluster.on_lines(files.tracer());
             files.record(&mut cluster);
@@ -57,7 +57,10 @@ impl Host {
     }
 
     /// Serves replicas of another implementation on a thread.
-    pub fn serve_external(&mut self, cluster: ExternalCluster) -> anyhow::Result<ClusterLink> {
+    pub(crate) fn serve_external(
+        &mut self,
+        cluster: ExternalCluster,
+    ) -> anyhow::Result<ClusterLink> {
         let config = cluster.view().config.clone();
         let handle = cluster.spawn().context("cannot start a thread")?;
         Ok(self.keep(config, handle, Arc::default(), CancellationToken::new()))
@@ -76,7 +79,7 @@ impl Host {
     }
 
     /// Ends the cluster after the screen has closed. Cancels its waits, unless the user `has_quit`.
-    pub fn end(mut self, has_quit: bool) -> anyhow::Result<()> {
+    pub(crate) fn end(mut self, has_quit: bool) -> anyhow::Result<()> {
         // The process exits soon. Freeing the whole view first would delay the shell prompt.
         std::mem::forget(self.finish(has_quit)?);
         self.failure.map_or(Ok(()), Err)

@@ -12,7 +12,7 @@ use crate::cli::files::write_folder;
 use crate::cli::output::print;
 
 /// Writes the files to the places below a prefix at which `man` and the shells look for them.
-pub fn run(prefix: &Path) -> anyhow::Result<()> {
+pub(crate) fn run(prefix: &Path) -> anyhow::Result<()> {
     let scripts = [
         (Shell::Bash, "bash-completion/completions/epaxos-tui"),
         (Shell::Zsh, "zsh/site-functions/_epaxos-tui"),

@@ -21,7 +21,7 @@ use crate::cli::resources;
 
 /// Records whether a signal has asked the process to end.
 #[derive(Clone, Debug, Default)]
-pub struct Interrupt {
+pub(crate) struct Interrupt {
     number: Arc<AtomicI32>,
     token: CancellationToken,
 }
@@ -29,24 +29,24 @@ pub struct Interrupt {
 /// The number of the signal that interrupted the subcommand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("ended by signal {0}")]
-pub struct Interrupted(pub i32);
+pub(crate) struct Interrupted(pub i32);
 
 impl Interrupted {
     /// Returns the exit status for this signal, as shells report it.
-    pub fn status(self) -> u8 {
+    pub(crate) fn status(self) -> u8 {
         u8::try_from(128 + self.0).unwrap_or(u8::MAX)
     }
 }
 
 impl Interrupt {
     /// Starts to listen for signals.
-    pub fn listen() -> anyhow::Result<Self> {
+    pub(crate) fn listen() -> anyhow::Result<Self> {
         Self::listen_and(|| ())
     }
 
     /// Starts to listen for signals. The first signal asks the subcommand to end. A second signal
     /// after [`SAME_INTERRUPT`] ends the process immediately, after a call of `before_exit`.
-    pub fn listen_and(before_exit: impl FnOnce() + Send + 'static) -> anyhow::Result<Self> {
+    pub(crate) fn listen_and(before_exit: impl FnOnce() + Send + 'static) -> anyhow::Result<Self> {
         // The thread that waits for signals opens no files of its own.
         let runtime = resources::runtime_here(0)?;
         let interrupt = Self::default();
@@ -77,23 +77,23 @@ impl Interrupt {
     }
 
     /// Returns the signal that has asked the process to end, if any.
-    pub fn interrupted(&self) -> Option<Interrupted> {
+    pub(crate) fn interrupted(&self) -> Option<Interrupted> {
         self.token.is_cancelled().then(|| Interrupted(self.number.load(Ordering::Acquire)))
     }
 
     /// Fails if a signal has asked the process to end.
-    pub fn check(&self) -> Result<(), Interrupted> {
+    pub(crate) fn check(&self) -> Result<(), Interrupted> {
         self.interrupted().map_or(Ok(()), Err)
     }
 
     /// Waits until a signal asks the process to end.
-    pub async fn wait(&self) -> Interrupted {
+    pub(crate) async fn wait(&self) -> Interrupted {
         self.token.cancelled().await;
         Interrupted(self.number.load(Ordering::Acquire))
     }
 
     /// Returns a token that is cancelled when a signal asks the process to end.
-    pub fn token(&self) -> CancellationToken {
+    pub(crate) fn token(&self) -> CancellationToken {
         self.token.clone()
     }
 }

@@ -26,7 +26,7 @@ use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::opened_run::OpenedRun;
 
 /// Opens the monitor on a lesson, or lists lessons, or checks them without a screen.
-pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
     if arguments.list {
         return list();
     }

@@ -12,12 +12,12 @@ use crate::cli::error::UsageError;
 use crate::files::streams;
 
 /// A further receiver of log events.
-pub type LogLayer = Box<dyn Layer<Registry> + Send + Sync>;
+pub(crate) type LogLayer = Box<dyn Layer<Registry> + Send + Sync>;
 
 /// Starts the log. At `verbose` 0 it contains what an operator must know: lost and restored links
 /// to other replicas, rejected messages and requests, and failures. The variable `RUST_LOG` takes
 /// precedence over `verbose`. The events also go to the `other` layer.
-pub fn start(verbose: u8, other: Option<LogLayer>) -> anyhow::Result<BackgroundWriter> {
+pub(crate) fn start(verbose: u8, other: Option<LogLayer>) -> anyhow::Result<BackgroundWriter> {
     let writer =
         BackgroundWriter::start("log", streams::stderr()).context("cannot start a thread")?;
     let filter = match env::var("RUST_LOG") {

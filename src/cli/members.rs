@@ -19,7 +19,7 @@ use epaxos_server::client::members::{Change, Goal, silence, state};
 use epaxos_server::net::members::ANSWER_TIMEOUT;
 
 /// Carries out the change in the arguments, if any, and prints the members.
-pub fn run(arguments: &MembersArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &MembersArguments) -> anyhow::Result<()> {
     let MembersArguments { config, first, timeout, .. } = arguments;
     let credentials = arguments.tls.credentials()?;
     let read = |file: &Path, replicas| read_config(file, replicas).map(|it| it.addresses());

@@ -38,12 +38,12 @@ use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::security::credentials::AccessPolicy;
 
 /// Starts a cluster, and shows it in the monitor until the user quits.
-pub fn run(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {
+pub(crate) fn run(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {
     open(cluster, screen, false)
 }
 
 /// Starts a cluster, and shows the demo on it.
-pub fn demo(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {
+pub(crate) fn demo(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {
     open(cluster, screen, true)
 }
 
@@ -134,7 +134,7 @@ impl MonitorSetup {
     }
 
     /// Like [`Self::new`], and opens the output files of a cluster.
-    pub fn prepare(
+    pub(crate) fn prepare(
         screen: &ScreenArguments,
         outputs: &OutputArguments,
         replicas: usize,
@@ -145,13 +145,13 @@ impl MonitorSetup {
     }
 
     /// Shows a cluster until the user quits.
-    pub fn show(mut self, cluster: LiveCluster) -> anyhow::Result<()> {
+    pub(crate) fn show(mut self, cluster: LiveCluster) -> anyhow::Result<()> {
         let link = self.host.serve(cluster)?;
         self.run(link, |app| app)
     }
 
     /// Shows replicas of another implementation until the user quits.
-    pub fn show_external(mut self, cluster: ExternalCluster) -> anyhow::Result<()> {
+    pub(crate) fn show_external(mut self, cluster: ExternalCluster) -> anyhow::Result<()> {
         let link = self.host.serve_external(cluster)?;
         self.run(link, |app| app)
     }

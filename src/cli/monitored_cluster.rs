@@ -59,7 +59,7 @@ impl MonitoredCluster {
 }
 
 /// The monitor of `bench --watch`.
-pub struct BenchmarkMonitor {
+pub(crate) struct BenchmarkMonitor {
     /// How to attach to the measured cluster. `None` if the monitor has a cluster of its own.
     attach: Option<AttachOptions>,
     running: Option<MonitoredCluster>,
@@ -69,7 +69,7 @@ pub struct BenchmarkMonitor {
 
 impl BenchmarkMonitor {
     /// Starts a cluster that has a monitor all the time. Also returns its addresses.
-    pub fn embedded(options: &ClusterOptions) -> anyhow::Result<(Self, BenchmarkTarget)> {
+    pub(crate) fn embedded(options: &ClusterOptions) -> anyhow::Result<(Self, BenchmarkTarget)> {
         let cluster = LiveCluster::start(options, false)?;
         let target = BenchmarkTarget::Running(cluster.view().config.endpoints.clone());
         let running = Some(MonitoredCluster::start(cluster)?);
@@ -77,13 +77,13 @@ impl BenchmarkMonitor {
     }
 
     /// Prepares a monitor for a running cluster. Also returns its addresses.
-    pub fn attached(options: AttachOptions) -> (Self, BenchmarkTarget) {
+    pub(crate) fn attached(options: AttachOptions) -> (Self, BenchmarkTarget) {
         let target = BenchmarkTarget::Running(options.endpoints.clone());
         (Self { attach: Some(options), running: None, done: HeadlessReport::default() }, target)
     }
 
     /// Attaches to a running cluster before a stage with a monitor, and leaves before any other.
-    pub fn prepare(&mut self, stage: &BenchmarkStage) -> anyhow::Result<()> {
+    pub(crate) fn prepare(&mut self, stage: &BenchmarkStage) -> anyhow::Result<()> {
         match &self.attach {
             Some(options) if stage.what == WATCHED_STAGE => {
                 self.running = Some(MonitoredCluster::start(LiveCluster::attach(options, false)?)?);
@@ -95,7 +95,7 @@ impl BenchmarkMonitor {
     }
 
     /// Stops the monitor. Returns its work in all stages.
-    pub fn end(&mut self) -> anyhow::Result<HeadlessReport> {
+    pub(crate) fn end(&mut self) -> anyhow::Result<HeadlessReport> {
         if let Some(running) = self.running.take() {
             let HeadlessReport { frames, behind, steps, skipped } = running.end()?;
             self.done.frames += frames;

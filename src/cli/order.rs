@@ -11,7 +11,7 @@ use crate::files::{FileKind, read_text};
 use crate::tools::order;
 
 /// Prints the execution order of the log in `file`. Lists blocked instances on standard error.
-pub fn run(file: &Path, json: bool) -> anyhow::Result<()> {
+pub(crate) fn run(file: &Path, json: bool) -> anyhow::Result<()> {
     let text = read_text(file, FileKind::Log)?;
     let log = order::parse(&text).with_context(|| format!("{} is not a log", file.display()))?;
     let order = order::order(&log);

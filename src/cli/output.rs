@@ -14,22 +14,22 @@ use epaxos_screens::text;
 /// A failure to write to standard output.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write to standard output: {0}")]
-pub struct OutputError(#[source] pub io::Error);
+pub(crate) struct OutputError(#[source] pub io::Error);
 
 /// Writes text to standard output, so that it cannot control a terminal. Commands that report pass or fail
 /// must do so with their exit status even if this function fails.
-pub fn print(text: &str) -> Result<(), OutputError> {
+pub(crate) fn print(text: &str) -> Result<(), OutputError> {
     print_bytes(shown::lines(text).as_bytes())
 }
 
 /// Like [`print()`], for any bytes.
-pub fn print_bytes(bytes: &[u8]) -> Result<(), OutputError> {
+pub(crate) fn print_bytes(bytes: &[u8]) -> Result<(), OutputError> {
     let mut out = Blocking(io::stdout().lock());
     out.write_all(bytes).and_then(|()| out.flush()).map_err(OutputError)
 }
 
 /// Completes when the other end of standard output has closed. Otherwise only the next write would show that.
-pub async fn reader_has_left() {
+pub(crate) async fn reader_has_left() {
     let waiting = tokio::task::spawn_blocking(|| {
         let out = io::stdout();
         // Linux reports a hang-up without being asked, but macOS then does not watch the file at all.
@@ -43,7 +43,7 @@ pub async fn reader_has_left() {
 }
 
 /// Returns a table with aligned columns. Control characters become spaces.
-pub fn table<const N: usize>(
+pub(crate) fn table<const N: usize>(
     headings: [&str; N],
     rows: impl IntoIterator<Item = [String; N]>,
 ) -> String {
@@ -59,12 +59,12 @@ pub fn table<const N: usize>(
 }
 
 /// Prints a line about the progress to standard error. It may be lost.
-pub fn notify(line: &str) {
+pub(crate) fn notify(line: &str) {
     writeln!(streams::stderr(), "{line}").ok();
 }
 
 /// Writes the warnings about a file to standard error.
-pub fn warn_about(file: &Path, warnings: &[impl Display]) {
+pub(crate) fn warn_about(file: &Path, warnings: &[impl Display]) {
     for warning in warnings {
         let line = format!("epaxos-tui: warning: {}: {warning}", file.display());
         writeln!(streams::stderr(), "{}", shown::lines(&line)).ok();
@@ -72,7 +72,7 @@ pub fn warn_about(file: &Path, warnings: &[impl Display]) {
 }
 
 /// Returns whether the error is a closed pipe at standard output, as with `| head`: not a failure.
-pub fn is_closed_pipe(error: &anyhow::Error) -> bool {
+pub(crate) fn is_closed_pipe(error: &anyhow::Error) -> bool {
     let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<OutputError>());
     causes.any(|OutputError(error)| error.kind() == io::ErrorKind::BrokenPipe)
 }

@@ -16,7 +16,7 @@ use epaxos_screens::theme::Theme;
 #[derive(Debug, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
 #[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
-pub struct Preferences {
+pub(crate) struct Preferences {
     pub theme: Option<Theme>,
     pub ascii: bool,
     pub mouse: bool,
@@ -44,7 +44,7 @@ impl Default for Preferences {
 
 impl Preferences {
     /// Reads the file, if there is one, and applies the arguments.
-    pub fn of(arguments: &ScreenArguments) -> Result<Self, UsageError> {
+    pub(crate) fn of(arguments: &ScreenArguments) -> Result<Self, UsageError> {
         let usual =
             |name| Some(folder("XDG_CONFIG_HOME", ".config")?.join(name)).filter(|it| it.exists());
         let file = arguments.config_file.clone().or_else(|| usual("config.toml"));
@@ -72,7 +72,7 @@ impl Preferences {
     }
 
     /// Returns the state folder, unless the user wants none or has no home folder.
-    pub fn state_folder(&self) -> Option<StateFolder> {
+    pub(crate) fn state_folder(&self) -> Option<StateFolder> {
         let path = folder("XDG_STATE_HOME", ".local/state").filter(|_| self.remember)?;
         Some(StateFolder { path, saved_runs: self.saved_runs })
     }

@@ -28,7 +28,7 @@ use epaxos_server::net::client::CallError;
 use epaxos_server::net::limits::VALUE_MAX;
 
 /// Sends an operation as often as the arguments say, and prints each answer.
-pub fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
     let form = form(arguments)?;
     let credentials = arguments.tls.credentials()?;
     let config = read_config(&arguments.config, arguments.first.replicas)?;

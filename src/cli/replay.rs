@@ -57,7 +57,7 @@ fn name(file: &Path) -> String {
 }
 
 /// Replays a recording in the simulator, and reports whether every step matches.
-pub fn check(file: &Path) -> anyhow::Result<()> {
+pub(crate) fn check(file: &Path) -> anyhow::Result<()> {
     let OpenedRun { recorded, problems, .. } = read(file)?;
     let removed = rule_off(recorded.run_tree.config());
     let len = recorded.run_tree.main().len();
@@ -75,7 +75,7 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
 }
 
 /// Replays a recording on a new gRPC cluster, and reports whether every step and state matches.
-pub fn rerun(file: &Path) -> anyhow::Result<()> {
+pub(crate) fn rerun(file: &Path) -> anyhow::Result<()> {
     let OpenedRun { recorded, problems, .. } = read(file)?;
     let printed = print(&lines(&problems));
     let verdict = rerun::rerun(&recorded.run_tree).map_err(|reason| anyhow!(reason))?;
@@ -109,7 +109,7 @@ fn check_complete(file: &Path, recorded: &Recorded, problems: &[String]) -> anyh
 }
 
 /// Opens a recording in the monitor.
-pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
+pub(crate) fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
     if file == Path::new("-") {
         let message = "the monitor cannot open standard input; use a file, --check or --live";
         return Err(UsageError(message.to_owned()).into());
@@ -131,7 +131,7 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
 }
 
 /// Opens the run that the last monitor has saved, or with `only_typed` the last one that a person has typed.
-pub fn resume(only_typed: bool, screen: &ScreenArguments) -> anyhow::Result<()> {
+pub(crate) fn resume(only_typed: bool, screen: &ScreenArguments) -> anyhow::Result<()> {
     let runs =
         Preferences::of(screen)?.state_folder().map(|folder| folder.runs()).unwrap_or_default();
     let last =

@@ -39,7 +39,7 @@ use epaxos_server::{ClusterOptions, StartError};
 
 /// Runs one replica until a signal ends the process, then prints the counters. Output errors
 /// neither stop the replica nor delay its end.
-pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     let ReplicaArguments { config, debug, verbose, host, .. } = arguments;
     let config = read_config(config, arguments.first.replicas)?;
     let (id, endpoints) = place(arguments, config.addresses())?;

@@ -24,13 +24,13 @@ pub(super) struct ClusterRoom {
 
 impl ClusterRoom {
     /// Fails unless the process can run the cluster, and start `threads` more threads.
-    pub fn require(options: &ClusterOptions, threads: usize) -> anyhow::Result<Self> {
+    pub(crate) fn require(options: &ClusterOptions, threads: usize) -> anyhow::Result<Self> {
         require_growing(options.replicas, options.data.is_some(), threads)?;
         Ok(Self { options: options.clone(), other_files: open_files() })
     }
 
     /// Starts the cluster. It refuses a `resize` for which the process cannot open enough files.
-    pub fn start(&self) -> Result<LiveCluster, StartError> {
+    pub(crate) fn start(&self) -> Result<LiveCluster, StartError> {
         let other_files = self.other_files;
         let has_data = self.options.data.is_some();
         let check = move |replicas| {
@@ -56,31 +56,31 @@ pub(super) fn require_growing(
 }
 
 /// Creates a runtime with one thread per processor, for a command that opens `files` files.
-pub fn runtime(files: u64) -> anyhow::Result<Runtime> {
+pub(crate) fn runtime(files: u64) -> anyhow::Result<Runtime> {
     require(files, processors())?;
     runtime::Builder::new_multi_thread().enable_all().build().context("cannot start a runtime")
 }
 
 /// Creates a runtime on the caller's thread, for a command that opens `files` files.
-pub fn runtime_here(files: u64) -> anyhow::Result<Runtime> {
+pub(crate) fn runtime_here(files: u64) -> anyhow::Result<Runtime> {
     require(files, 0)?;
     runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")
 }
 
 /// Creates the runtime of a screen. A second thread runs the timers, so that a screen with a backlog
 /// of reports still notices when a frame is due.
-pub fn screen_runtime() -> anyhow::Result<Runtime> {
+pub(crate) fn screen_runtime() -> anyhow::Result<Runtime> {
     let runtime = runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     runtime.context("cannot start a runtime")
 }
 
 /// Returns the number of threads that can run in parallel.
-pub fn processors() -> usize {
+pub(crate) fn processors() -> usize {
     thread::available_parallelism().map_or(1, NonZero::get)
 }
 
 /// Fails unless the process can open `files` more files and start `threads` more threads.
-pub fn require(files: u64, threads: usize) -> anyhow::Result<()> {
+pub(crate) fn require(files: u64, threads: usize) -> anyhow::Result<()> {
     allow_files(files + open_files())?;
     require_threads(threads + OWN_THREADS)
 }
@@ -101,12 +101,12 @@ pub(super) fn external_files(replicas: usize) -> u64 {
 }
 
 /// Returns the number of files that one replica of a cluster of `replicas` opens.
-pub fn replica_files(replicas: usize) -> u64 {
+pub(crate) fn replica_files(replicas: usize) -> u64 {
     OWN_FILES + DATA_FILES + 2 * replicas as u64
 }
 
 /// Returns the number of files that a client of `replicas` opens.
-pub fn client_files(replicas: usize) -> u64 {
+pub(crate) fn client_files(replicas: usize) -> u64 {
     OWN_FILES + replicas as u64
 }
 

@@ -32,7 +32,7 @@ use epaxos_server::live::remote::AttachOptions;
 
 /// Runs a script on a new cluster, or on the one whose addresses are in the file `running`. Prints the
 /// trace and the output of its commands. With `check`, fails if the run violates a property.
-pub fn run(
+pub(crate) fn run(
     file: &Path,
     json: bool,
     check: bool,

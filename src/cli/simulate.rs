@@ -68,7 +68,7 @@ pub fn run(search: &SimulationSearch, json: bool) -> anyhow::Result<()> {
 }
 
 /// Prints the combination of the results in files, which have one JSON object per line.
-pub fn merge(files: &[PathBuf]) -> anyhow::Result<()> {
+pub(crate) fn merge(files: &[PathBuf]) -> anyhow::Result<()> {
     let mut all: Option<SearchResult> = None;
     for file in files {
         let text = read_text(file, FileKind::SearchResults)?;
@@ -89,7 +89,7 @@ pub fn merge(files: &[PathBuf]) -> anyhow::Result<()> {
 }
 
 /// Records the run of a seed in a file.
-pub fn record(search: &SimulationSearch, seed: u64, file: &Path) -> anyhow::Result<()> {
+pub(crate) fn record(search: &SimulationSearch, seed: u64, file: &Path) -> anyhow::Result<()> {
     let out = Claim::new("--record", file).map_err(write_error)?;
     let recording = search.recording(seed).map_err(|reason| anyhow!("seed {seed}: {reason}"))?;
     let interrupt = Interrupt::listen()?;

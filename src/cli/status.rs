@@ -14,7 +14,7 @@ use epaxos_server::net::diagnostics::{Diagnosis, Figures};
 use epaxos_server::net::health::Health;
 
 /// Asks all replicas at once, and prints a line for each. Fails unless all are ready.
-pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
     let credentials = arguments.tls.credentials()?;
     let endpoints = read_config(&arguments.config, arguments.first.replicas)?.addresses();
     let runtime = resources::runtime_here(resources::client_files(2 * endpoints.len()))?;

@@ -9,7 +9,7 @@ use tempfile::NamedTempFile;
 
 /// What to do if the file already exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum IfExists {
+pub(crate) enum IfExists {
     /// Replace it.
     Replace,
     /// Keep it, and return an error.

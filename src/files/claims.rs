@@ -14,7 +14,7 @@ use crate::files::kind::FileKind;
 
 /// The exclusive right to write a file. It ends when this value is dropped.
 #[derive(Debug)]
-pub struct Claim {
+pub(crate) struct Claim {
     /// The path, as the user wrote it.
     pub(super) name: PathBuf,
     /// The destination: a file without links in its path, or a stream.
@@ -34,7 +34,7 @@ pub(super) enum OutputTarget {
 impl Claim {
     /// Claims a file. `role` names the option or command that writes it, for error messages.
     /// Returns an error if the program reads this file or already writes it.
-    pub fn new(role: &str, path: &Path) -> Result<Self, WriteError> {
+    pub(crate) fn new(role: &str, path: &Path) -> Result<Self, WriteError> {
         let failed = |source| WriteError::Failed { name: path.to_owned(), source };
         let target = resolve(path).map_err(failed)?;
         let mut registry = registry();

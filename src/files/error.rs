@@ -41,7 +41,7 @@ pub enum ReadError {
 
 /// The reason why a file was not written.
 #[derive(Debug, thiserror::Error)]
-pub enum WriteError {
+pub(crate) enum WriteError {
     /// Another output uses the same file.
     #[error("{other} and {role} name the same file")]
     Taken {

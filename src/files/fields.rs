@@ -12,7 +12,7 @@ use epaxos_core::observe::nearest::nearest;
 /// A struct that is read from an object with field names in any case. An unknown field is an error,
 /// which suggests the most similar field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct AnyCase<T>(pub T);
+pub(crate) struct AnyCase<T>(pub T);
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for AnyCase<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

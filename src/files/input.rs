@@ -46,7 +46,7 @@ fn decoded(bytes: impl Read) -> impl Read {
 /// Reads a whole file, or standard input if its name is `-`. The result may
 /// contain invalid characters: a damaged
 /// recording is valid up to the damage.
-pub fn read_bytes(path: &Path, kind: FileKind) -> Result<Vec<u8>, ReadError> {
+pub(crate) fn read_bytes(path: &Path, kind: FileKind) -> Result<Vec<u8>, ReadError> {
     let mut bytes = Vec::new();
     // One more byte shows that the file exceeds the limit.
     let read = open(path, kind)?.take(kind.limit() + 1).read_to_end(&mut bytes);
@@ -58,7 +58,7 @@ pub fn read_bytes(path: &Path, kind: FileKind) -> Result<Vec<u8>, ReadError> {
 }
 
 /// Returns the paths in a folder, sorted.
-pub fn list_folder(folder: &Path) -> Result<Vec<PathBuf>, ReadError> {
+pub(crate) fn list_folder(folder: &Path) -> Result<Vec<PathBuf>, ReadError> {
     let paths = std::fs::read_dir(folder).and_then(|all| all.map(|it| Ok(it?.path())).collect());
     let mut paths: Vec<_> = paths.map_err(|source| ReadError::unreadable(folder, source))?;
     paths.sort();
@@ -66,7 +66,7 @@ pub fn list_folder(folder: &Path) -> Result<Vec<PathBuf>, ReadError> {
 }
 
 /// Like [`read_bytes`], for files that must be valid text.
-pub fn read_text(path: &Path, kind: FileKind) -> Result<String, ReadError> {
+pub(crate) fn read_text(path: &Path, kind: FileKind) -> Result<String, ReadError> {
     let bytes = read_bytes(path, kind)?;
     let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
     // A zero byte is valid UTF-8, but a parser would name it in a message that nobody can read.
@@ -83,7 +83,7 @@ pub fn read_text(path: &Path, kind: FileKind) -> Result<String, ReadError> {
 }
 
 /// Like [`read_bytes`], for files that are read line by line. Reading fails if a line or the file exceeds its limit.
-pub fn open_lines(path: &Path, kind: FileKind) -> Result<impl BufRead, ReadError> {
+pub(crate) fn open_lines(path: &Path, kind: FileKind) -> Result<impl BufRead, ReadError> {
     let (limit, line_limit) = (kind.limit(), TRACE_LINE_MAX);
     let from = open(path, kind)?;
     Ok(BufReader::new(Lines { from, read: 0, line: 0, limit, line_limit, kind }))
@@ -188,11 +188,13 @@ impl<R: Read> Read for Lines<R> {
 
 #[cfg(test)]
 mod tests {
+    use strum::VariantArray;
+
     use super::*;
 
     #[test]
     fn an_endless_file_is_rejected_for_every_purpose() {
-        for kind in FileKind::ALL.into_iter().filter(|kind| kind.limit() <= 16 << 20) {
+        for &kind in FileKind::VARIANTS.iter().filter(|kind| kind.limit() <= 16 << 20) {
             let error = read_bytes(Path::new("/dev/zero"), kind).unwrap_err().to_string();
             let limit = kind.limit() >> 20;
             assert_eq!(

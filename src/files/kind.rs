@@ -1,11 +1,10 @@
 //! The purposes of input files.
 
-use strum::{Display, EnumCount, VariantArray};
+use strum::{Display, VariantArray};
 
 /// The purpose of an input file, which determines its maximum size.
-#[derive(EnumCount, VariantArray, Display)]
+#[derive(Clone, Copy, Debug, Display, PartialEq, Eq, VariantArray)]
 #[strum(serialize_all = "lowercase")]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
     /// The endpoints of the replicas.
     Configuration,
@@ -32,11 +31,8 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// All kinds.
-    pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
-
     /// Returns the maximum size, in bytes.
-    pub fn limit(self) -> u64 {
+    pub(crate) fn limit(self) -> u64 {
         match self {
             Self::Configuration | Self::Keys | Self::Certificate | Self::Topology => 1 << 20,
             Self::Script | Self::Lesson | Self::SearchResults => 16 << 20,

@@ -13,7 +13,7 @@ use crate::files::output::open_descriptor;
 use crate::files::streams::Blocking;
 
 /// Opens a file for reading, or standard input if its name is `-`.
-pub fn open(path: &Path) -> io::Result<BufReader<Blocking<File>>> {
+pub(crate) fn open(path: &Path) -> io::Result<BufReader<Blocking<File>>> {
     let file = if path == Path::new("-") {
         io::stdin().as_fd().try_clone_to_owned()?.into()
     } else {
@@ -26,7 +26,7 @@ pub fn open(path: &Path) -> io::Result<BufReader<Blocking<File>>> {
 }
 
 /// Opens a pipe, a device or a descriptor for writing. Returns `None` if the name is that of anything else.
-pub fn open_stream(role: &str, name: &Path) -> Result<Option<File>, WriteError> {
+pub(crate) fn open_stream(role: &str, name: &Path) -> Result<Option<File>, WriteError> {
     let is_stream =
         |it: std::fs::Metadata| it.file_type().is_fifo() || it.file_type().is_char_device();
     let file = match &Claim::new(role, name)?.target {
@@ -46,14 +46,14 @@ pub fn open_stream(role: &str, name: &Path) -> Result<Option<File>, WriteError> 
 /// A new file that only its owner can read. It gets its name when it is complete and on the disk. Dropping
 /// it earlier removes it.
 #[derive(Debug)]
-pub struct NewFile {
+pub(crate) struct NewFile {
     name: PathBuf,
     atomic: AtomicFile,
 }
 
 impl NewFile {
     /// Begins a file, unless anything has its name.
-    pub fn begin(name: &Path) -> Result<Self, WriteError> {
+    pub(crate) fn begin(name: &Path) -> Result<Self, WriteError> {
         if name.symlink_metadata().is_ok() {
             return Err(WriteError::Exists(name.to_owned()));
         }
@@ -63,12 +63,12 @@ impl NewFile {
     }
 
     /// Returns the open file.
-    pub fn file(&self) -> &File {
+    pub(crate) fn file(&self) -> &File {
         self.atomic.file()
     }
 
     /// Gives the file its name, unless another one has taken it meanwhile.
-    pub fn finish(self) -> Result<(), WriteError> {
+    pub(crate) fn finish(self) -> Result<(), WriteError> {
         self.atomic.finish(IfExists::Keep).map_err(|source| WriteError::of(&self.name, source))
     }
 }

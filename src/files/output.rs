@@ -13,13 +13,13 @@ use crate::files::atomic::{self, AtomicFile, Readers};
 use crate::files::claims::OutputTarget;
 use crate::files::streams::Blocking;
 
-pub use crate::files::atomic::IfExists;
-pub use crate::files::claims::Claim;
-pub use crate::files::error::WriteError;
+pub(crate) use crate::files::atomic::IfExists;
+pub(crate) use crate::files::claims::Claim;
+pub(crate) use crate::files::error::WriteError;
 
 impl Claim {
     /// Opens the file for writing during the run.
-    pub fn stream(self, if_exists: IfExists) -> Result<OutputStream, WriteError> {
+    pub(crate) fn stream(self, if_exists: IfExists) -> Result<OutputStream, WriteError> {
         let file = match &self.target {
             OutputTarget::Path(path) if if_exists == IfExists::Keep && path.is_file() => {
                 return Err(WriteError::Exists(self.name.clone()));
@@ -34,7 +34,7 @@ impl Claim {
     }
 
     /// Checks that the file is writable. The file does not change until [`OutputFile::write`].
-    pub fn file(self, if_exists: IfExists) -> Result<OutputFile, WriteError> {
+    pub(crate) fn file(self, if_exists: IfExists) -> Result<OutputFile, WriteError> {
         let method = match &self.target {
             OutputTarget::Descriptor(number) => open_descriptor(*number).map(WriteMethod::Stream),
             OutputTarget::Path(path) => match fs::metadata(path) {
@@ -96,7 +96,7 @@ impl Write for OutputStream {
 /// A file that is written once, at the end of the run. A regular file keeps its old content until the new
 /// content is complete, unless its folder accepts no new files.
 #[derive(Debug)]
-pub struct OutputFile {
+pub(crate) struct OutputFile {
     method: WriteMethod,
     claim: Claim,
 }
@@ -114,7 +114,7 @@ enum WriteMethod {
 
 impl OutputFile {
     /// Writes the file.
-    pub fn write(self, contents: &[u8]) -> Result<(), WriteError> {
+    pub(crate) fn write(self, contents: &[u8]) -> Result<(), WriteError> {
         let Self { method, claim } = self;
         let written = match method {
             WriteMethod::Rename(path, if_exists) => {
@@ -127,25 +127,25 @@ impl OutputFile {
     }
 
     /// Returns whether the output goes to a terminal.
-    pub fn is_for_terminal(&self) -> bool {
+    pub(crate) fn is_for_terminal(&self) -> bool {
         matches!(&self.method, WriteMethod::Stream(file) if file.is_terminal())
     }
 }
 
 /// Creates a folder with its parents, unless it exists.
-pub fn create_folder(path: &Path) -> Result<(), WriteError> {
+pub(crate) fn create_folder(path: &Path) -> Result<(), WriteError> {
     fs::create_dir_all(path).map_err(|source| WriteError::Failed { name: path.to_owned(), source })
 }
 
 /// Writes a new file that only its owner can read. `role` names the file, for error messages.
-pub fn write_secret(role: &str, path: &Path, contents: &[u8]) -> Result<(), WriteError> {
+pub(crate) fn write_secret(role: &str, path: &Path, contents: &[u8]) -> Result<(), WriteError> {
     let claim = Claim::new(role, path)?;
     atomic::write(path, contents, Readers::Owner, IfExists::Keep)
         .map_err(|source| claim.failed(source))
 }
 
 /// Writes a new file with the first free number in its name. Returns the name.
-pub fn write_numbered(
+pub(crate) fn write_numbered(
     folder: &Path,
     stem: &str,
     extension: &str,

@@ -11,17 +11,17 @@ use rustix::io::retry_on_intr;
 
 /// A stream whose reads and writes block, whatever its mode.
 #[derive(Debug)]
-pub struct Blocking<S>(pub S);
+pub(crate) struct Blocking<S>(pub S);
 
-pub fn stdin() -> Blocking<Stdin> {
+pub(crate) fn stdin() -> Blocking<Stdin> {
     Blocking(io::stdin())
 }
 
-pub fn stdout() -> Blocking<Stdout> {
+pub(crate) fn stdout() -> Blocking<Stdout> {
     Blocking(io::stdout())
 }
 
-pub fn stderr() -> Blocking<Stderr> {
+pub(crate) fn stderr() -> Blocking<Stderr> {
     Blocking(io::stderr())
 }
 

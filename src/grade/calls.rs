@@ -12,7 +12,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// All calls, by their main key.
 #[derive(Debug, Default)]
-pub struct Calls {
+pub(crate) struct Calls {
     /// The number of requests and answers so far, which orders them.
     clock: u64,
     of: BTreeMap<Key, BTreeMap<RequestId, Call>>,
@@ -21,7 +21,7 @@ pub struct Calls {
 
 /// Where in a run an answer comes from.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Origin {
+pub(crate) struct Origin {
     /// The replica that has answered.
     pub replica: ReplicaId,
     /// The instance of the request, if a message has shown it.
@@ -32,7 +32,7 @@ pub struct Origin {
 
 impl Calls {
     /// Records a request.
-    pub fn record_request(&mut self, command: &Command) {
+    pub(crate) fn record_request(&mut self, command: &Command) {
         self.clock += 1;
         let (operation, asked) = (command.operation.clone(), self.clock);
         let call = Call { operation, asked, answer: None, hint: 0 };
@@ -41,7 +41,7 @@ impl Calls {
     }
 
     /// Records an answer.
-    pub fn record_answer(&mut self, command: &Command, outcome: &Outcome, origin: Origin) {
+    pub(crate) fn record_answer(&mut self, command: &Command, outcome: &Outcome, origin: Origin) {
         self.clock += 1;
         self.origins.insert(command.request.clone(), origin);
         if *outcome == Outcome::Unknown {
@@ -55,12 +55,12 @@ impl Calls {
     }
 
     /// Returns the origin of the answer to a request.
-    pub fn origin(&self, request: &RequestId) -> Option<Origin> {
+    pub(crate) fn origin(&self, request: &RequestId) -> Option<Origin> {
         self.origins.get(request).copied()
     }
 
     /// Returns the violations of linearizability: histories that no single store could produce.
-    pub fn violations(&self) -> Vec<Finding> {
+    pub(crate) fn violations(&self) -> Vec<Finding> {
         let mut operations =
             self.of.values().flat_map(BTreeMap::values).map(|call| &call.operation);
         if operations.any(Operation::ties_keys) {

@@ -45,7 +45,7 @@ pub(crate) struct FinishedScenario {
 
 impl Class {
     /// Runs every submission through every scenario, in `jobs` threads. Passes each result to `finish`.
-    pub fn grade(
+    pub(crate) fn grade(
         self: &Arc<Self>,
         jobs: usize,
         finish: impl Fn(FinishedScenario) + Clone + Send + 'static,
@@ -101,7 +101,7 @@ impl Class {
     }
 
     /// Returns the folder for the report and the logs of a submission.
-    pub fn folder(&self, submission: usize) -> Option<PathBuf> {
+    pub(crate) fn folder(&self, submission: usize) -> Option<PathBuf> {
         let submissions = self.submissions.iter().map(|submission| submission.name.clone());
         Some(self.logs.as_ref()?.join(&folder_names(submissions)[submission]))
     }

@@ -18,7 +18,7 @@ use epaxos_protocol::message::{Commit, Envelope, Message};
 
 /// The evidence of one failure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Evidence {
+pub(crate) struct Evidence {
     /// The line of the lesson, or the number of the test. 0 for a violation in a lesson.
     pub line: usize,
     /// Where the failure shows in its run.
@@ -39,7 +39,7 @@ pub struct Evidence {
 
 impl Evidence {
     /// Collects the evidence of a finding from a cluster that still runs.
-    pub fn of(finding: &Finding, cluster: &ExternalCluster, line: usize) -> Self {
+    pub(crate) fn of(finding: &Finding, cluster: &ExternalCluster, line: usize) -> Self {
         let steps = cluster.events().filter_map(|event| match event {
             ClusterEvent::Step(step) => Some(&**step),
             _ => None,
@@ -60,7 +60,7 @@ impl Evidence {
     }
 
     /// Returns the verdict for the monitor.
-    pub fn verdict(&self, title: &str, reason: &str) -> Verdict {
+    pub(crate) fn verdict(&self, title: &str, reason: &str) -> Verdict {
         Verdict {
             title: title.to_owned(),
             reason: reason.to_owned(),
@@ -70,13 +70,13 @@ impl Evidence {
     }
 
     /// Returns the command that opens the saved run in the monitor.
-    pub fn command(&self) -> Option<String> {
+    pub(crate) fn command(&self) -> Option<String> {
         let path = self.file.as_ref()?.as_ref().ok()?.to_string_lossy();
         Some(format!("epaxos-tui replay {}", shlex::try_quote(&path).ok()?))
     }
 
     /// Returns the evidence as JSON.
-    pub fn to_json(&self) -> Value {
+    pub(crate) fn to_json(&self) -> Value {
         let errors = self.errors.as_ref();
         json!({
             "line": (self.line > 0).then_some(self.line),

@@ -55,7 +55,7 @@ use epaxos_server::security::credentials::Credentials;
 
 /// How to reach or start the replicas.
 #[derive(Clone, Debug)]
-pub struct ExternalClusterOptions {
+pub(crate) struct ExternalClusterOptions {
     /// The endpoint of each replica.
     pub endpoints: Vec<Endpoint>,
     /// The command that starts one replica. `None` means that the replicas already run and exchange
@@ -71,7 +71,7 @@ pub struct ExternalClusterOptions {
 
 /// A cluster of external replicas. Do not use or drop it on a runtime.
 #[derive(Debug)]
-pub struct ExternalCluster {
+pub(crate) struct ExternalCluster {
     view: View,
     /// Received messages and answers that are not processed yet.
     inbox: mpsc::UnboundedReceiver<InboxItem>,
@@ -154,7 +154,7 @@ enum InboxItem {
 
 impl ExternalCluster {
     /// Returns the trace lines since the last call.
-    pub fn take_trace(&mut self) -> Vec<String> {
+    pub(crate) fn take_trace(&mut self) -> Vec<String> {
         std::mem::take(&mut self.trace)
     }
 

@@ -7,7 +7,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// A mistake of the replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
+pub(crate) struct Finding {
     /// What is wrong, in one line.
     pub sentence: String,
     /// The key whose operations show the mistake, if the messages of single instances do not.
@@ -19,7 +19,7 @@ pub struct Finding {
 /// The place of a mistake in its run. A saved failure contains it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Cause {
+pub(crate) struct Cause {
     /// The name of the broken rule or property.
     pub rule: Option<String>,
     /// The replicas that show the mistake, the most suspect one first.
@@ -32,19 +32,19 @@ pub struct Cause {
 
 impl Finding {
     /// Returns the violation of a rule. Its sentence begins with the name of the rule.
-    pub fn breaking(rule: &str, sentence: &str) -> Self {
+    pub(crate) fn breaking(rule: &str, sentence: &str) -> Self {
         let cause = Cause { rule: Some(rule.to_owned()), ..Cause::default() };
         Self { sentence: format!("{rule}: {sentence}"), key: None, cause }
     }
 
     /// Adds replicas to the cause.
-    pub fn by(mut self, replicas: impl IntoIterator<Item = ReplicaId>) -> Self {
+    pub(crate) fn by(mut self, replicas: impl IntoIterator<Item = ReplicaId>) -> Self {
         self.cause.replicas.extend(replicas);
         self
     }
 
     /// Adds instances to the cause.
-    pub fn involving(mut self, instances: impl IntoIterator<Item = InstanceId>) -> Self {
+    pub(crate) fn involving(mut self, instances: impl IntoIterator<Item = InstanceId>) -> Self {
         for instance in instances {
             if !self.cause.instances.contains(&instance) {
                 self.cause.instances.push(instance);
@@ -54,12 +54,12 @@ impl Finding {
     }
 
     /// Sets the key.
-    pub fn on(self, key: &Key) -> Self {
+    pub(crate) fn on(self, key: &Key) -> Self {
         Self { key: Some(key.clone()), ..self }
     }
 
     /// Sets the step.
-    pub fn after(mut self, step: Option<u64>) -> Self {
+    pub(crate) fn after(mut self, step: Option<u64>) -> Self {
         self.cause.step = step;
         self
     }

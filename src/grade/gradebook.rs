@@ -18,7 +18,7 @@ use epaxos_core::observe::count::counted;
 
 /// The results of a class so far.
 #[derive(Clone, Debug)]
-pub struct Gradebook {
+pub(crate) struct Gradebook {
     class: Arc<Class>,
     /// For each submission, its result in each scenario; `None` if it has not finished.
     results: Vec<Vec<Option<Result<Marks, String>>>>,
@@ -43,12 +43,12 @@ impl Gradebook {
     }
 
     /// Returns whether all submissions have finished all scenarios.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.results.iter().flatten().all(Option::is_some)
     }
 
     /// Returns the number of submissions that have not passed all scenarios.
-    pub fn failed(&self) -> usize {
+    pub(crate) fn failed(&self) -> usize {
         (0..self.results.len()).filter(|submission| !self.has_passed(*submission)).count()
     }
 
@@ -66,12 +66,12 @@ impl Gradebook {
     }
 
     /// Returns the sum of a submission's points.
-    pub fn total(&self, submission: usize) -> u32 {
+    pub(crate) fn total(&self, submission: usize) -> u32 {
         (0..self.class.scenarios.len()).map(|scenario| self.points(submission, scenario)).sum()
     }
 
     /// Returns the sum of all points that a submission can have.
-    pub fn maximum(&self) -> u32 {
+    pub(crate) fn maximum(&self) -> u32 {
         self.class.scenarios.iter().map(|(_, scenario)| scenario.maximum()).sum()
     }
 
@@ -149,7 +149,7 @@ impl Gradebook {
     }
 
     /// Returns the gradebook as CSV, with one line for each submission.
-    pub fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
         self.sheet().to_csv()
     }
 
@@ -172,7 +172,7 @@ impl Gradebook {
 
     /// Returns the gradebook as JUnit XML: a test suite for each submission, and in it a test case for
     /// each scenario.
-    pub fn to_junit(&self) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn to_junit(&self) -> anyhow::Result<Vec<u8>> {
         let mut report = Report::new("epaxos-tui grade");
         for (index, submission) in self.class.submissions.iter().enumerate() {
             let mut suite = TestSuite::new(&submission.name);
@@ -208,7 +208,7 @@ impl Gradebook {
     }
 
     /// Returns the gradebook as JSON: one object for each submission and scenario.
-    pub fn to_json(&self) -> Vec<Value> {
+    pub(crate) fn to_json(&self) -> Vec<Value> {
         let mut lines = Vec::new();
         for (index, submission) in self.class.submissions.iter().enumerate() {
             for (own, (name, scenario)) in self.class.scenarios.iter().enumerate() {

@@ -19,7 +19,7 @@ use epaxos_protocol::step::Effect;
 
 /// The state of all replicas, inferred from their messages so far.
 #[derive(Debug, Default)]
-pub struct InferredEvents {
+pub(crate) struct InferredEvents {
     /// The state of each instance at each replica, as the replica reported it.
     known: BTreeMap<(ReplicaId, InstanceId), InferredInstance>,
     /// The first proposal of each instance.
@@ -53,12 +53,12 @@ struct InferredInstance {
 
 impl InferredEvents {
     /// Records a request of a client.
-    pub fn record_request(&mut self, operation: &Operation) {
+    pub(crate) fn record_request(&mut self, operation: &Operation) {
         self.requested.insert(operation.clone());
     }
 
     /// Returns the events that a message reveals, followed by its sending.
-    pub fn effects(&mut self, envelope: &Envelope) -> Vec<Effect> {
+    pub(crate) fn effects(&mut self, envelope: &Envelope) -> Vec<Effect> {
         let events = self.events(envelope).into_iter().map(Box::new).map(Effect::Event);
         events.chain([Effect::Send(envelope.clone())]).collect()
     }
@@ -196,7 +196,7 @@ impl InferredEvents {
     }
 
     /// Records the delivery of a message. Only delivered votes count for a quorum.
-    pub fn delivered(&mut self, envelope: &Envelope) {
+    pub(crate) fn delivered(&mut self, envelope: &Envelope) {
         let (id, ballot, phase) = match &envelope.message {
             Message::Commit(message) => {
                 self.informed_by

@@ -9,7 +9,7 @@ use crate::grade::evidence::Evidence;
 
 /// The result of an expectation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ExpectationVerdict {
+pub(crate) enum ExpectationVerdict {
     /// The expectation held.
     Held,
     /// The expectation did not hold, for this reason.
@@ -20,7 +20,7 @@ pub enum ExpectationVerdict {
 
 /// An expectation with its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct JudgedExpectation {
+pub(crate) struct JudgedExpectation {
     /// The line in the scenario, from 1.
     pub line: usize,
     /// The text of the expectation.
@@ -31,7 +31,7 @@ pub struct JudgedExpectation {
 
 /// The result of one scenario.
 #[derive(Clone, Debug, Default)]
-pub struct Marks {
+pub(crate) struct Marks {
     /// The title of the scenario.
     pub title: String,
     /// The checked expectations, in order. In a suite, each test is one, with its number as the line.
@@ -52,7 +52,7 @@ pub struct Marks {
 
 impl Marks {
     /// Returns how many expectations held, did not hold, and were not visible.
-    pub fn counts(&self) -> (usize, usize, usize) {
+    fn counts(&self) -> (usize, usize, usize) {
         let count = |is: fn(&ExpectationVerdict) -> bool| {
             self.judged.iter().filter(|judged| is(&judged.verdict)).count()
         };
@@ -64,13 +64,13 @@ impl Marks {
     }
 
     /// Returns whether the replicas passed the scenario.
-    pub fn is_passed(&self) -> bool {
+    pub(crate) fn is_passed(&self) -> bool {
         self.counts().1 == 0 && self.violations.is_empty() && self.stopped.is_none()
     }
 
     /// Returns why the replicas failed the scenario, in one line: the first expectation that did not hold, the error
     /// that stopped the scenario, and the first violation.
-    pub fn reason(&self) -> Option<String> {
+    pub(crate) fn reason(&self) -> Option<String> {
         let unit = self.unit();
         let not_held = self.judged.iter().find_map(|judged| match &judged.verdict {
             ExpectationVerdict::NotHeld(reason) => {
@@ -85,7 +85,7 @@ impl Marks {
     }
 
     /// Returns the report on the scenario `name` as JSON.
-    pub fn to_json(&self, name: &str) -> Value {
+    pub(crate) fn to_json(&self, name: &str) -> Value {
         let judged = self.judged.iter().map(|JudgedExpectation { line, expected, verdict }| {
             let (verdict, reason) = match verdict {
                 ExpectationVerdict::Held => ("held", None),
@@ -131,7 +131,7 @@ impl Marks {
     }
 
     /// Names the saved runs as seen from a folder that contains them.
-    pub fn relative_to(mut self, folder: &Path) -> Self {
+    pub(crate) fn relative_to(mut self, folder: &Path) -> Self {
         for file in self.evidence.iter_mut().flat_map(|evidence| &mut evidence.file).flatten() {
             *file = file.strip_prefix(folder).unwrap_or(file).to_owned();
         }
@@ -139,21 +139,21 @@ impl Marks {
     }
 
     /// Returns the tests of a suite that have not reached their situation.
-    pub fn unreached(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn unreached(&self) -> impl Iterator<Item = &str> {
         let tests = if self.is_suite { &self.judged[..] } else { &[] };
         let unreached = tests.iter().filter(|test| test.verdict == ExpectationVerdict::NotSeen);
         unreached.map(|test| test.expected.as_str())
     }
 
     /// Returns the lines of the report for an expectation or a test.
-    pub fn entry(&self, judged: &JudgedExpectation) -> String {
+    pub(crate) fn entry(&self, judged: &JudgedExpectation) -> String {
         let mut text = String::new();
         self.write_entry(&mut text, judged).expect("a string takes any text");
         text
     }
 
     /// Returns the lines of the report after the last entry.
-    pub fn ending(&self) -> String {
+    pub(crate) fn ending(&self) -> String {
         let mut text = String::new();
         self.write_ending(&mut text).expect("a string takes any text");
         text

@@ -15,11 +15,11 @@
 //! points. `starter` has the files with which a student begins.
 
 mod calls;
-pub mod class;
+pub(crate) mod class;
 mod evidence;
-pub mod external_cluster;
+pub(crate) mod external_cluster;
 mod finding;
-pub mod gradebook;
+pub(crate) mod gradebook;
 mod inferred_events;
 mod lesson;
 pub(crate) mod marks;
@@ -31,9 +31,9 @@ pub(crate) mod saved_failure;
 pub(crate) mod scenario;
 mod setup;
 pub(crate) mod starter;
-pub mod submission;
+pub(crate) mod submission;
 pub(crate) mod suites;
-pub mod supervisor;
+pub(crate) mod supervisor;
 
-pub use crate::grade::processes::{StartCommand, kill_all};
+pub(crate) use crate::grade::processes::{StartCommand, kill_all};
 pub(crate) use crate::grade::setup::Setup;

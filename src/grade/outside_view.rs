@@ -18,7 +18,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// What `grade` can judge of a lesson.
 #[derive(Clone, Debug, Default)]
-pub struct OutsideView {
+pub(crate) struct OutsideView {
     /// The lines of the expectations that even a correct replica may not show.
     pub hidden: BTreeSet<usize>,
     /// Whether the simulator still has open requests at the end.
@@ -31,7 +31,7 @@ pub struct OutsideView {
 
 impl OutsideView {
     /// Finds out what can be seen of a lesson.
-    pub fn of(lesson: &Lesson) -> Self {
+    pub(crate) fn of(lesson: &Lesson) -> Self {
         let mut commands = lesson.steps.iter().flat_map(|step| &step.commands);
         let obstacle = commands.find_map(|(line, command)| {
             let reason = format!("\"{command}\" cannot be graded: {}", obstacle(command)?);
@@ -76,7 +76,7 @@ impl OutsideView {
 }
 
 /// Returns the expectations that count, each with the index of the step after which it must hold.
-pub fn expectations(lesson: &Lesson) -> impl Iterator<Item = (usize, &Expectation)> {
+pub(crate) fn expectations(lesson: &Lesson) -> impl Iterator<Item = (usize, &Expectation)> {
     lesson.steps.iter().enumerate().flat_map(move |(index, step)| {
         let question = if index + 1 < lesson.steps.len() { step.question.as_ref() } else { None };
         let choices = question.into_iter().flat_map(|question| &question.choices);

@@ -30,7 +30,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 
 /// The command that starts one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StartCommand {
+pub(crate) struct StartCommand {
     /// The line for the shell, with the placeholders `{id}`, `{config}` and `{folder}`.
     pub line: OsString,
     /// The working folder. `None` means the one of this process.
@@ -38,11 +38,11 @@ pub struct StartCommand {
 }
 
 /// Tells the user why a start takes long.
-pub type Notify<'a> = &'a dyn Fn(&str);
+pub(crate) type Notify<'a> = &'a dyn Fn(&str);
 
 /// The processes of one cluster. Dropping it kills them.
 #[derive(Debug)]
-pub struct Processes {
+pub(crate) struct Processes {
     command: StartCommand,
     /// The endpoint of each replica.
     endpoints: Vec<Endpoint>,
@@ -64,7 +64,7 @@ struct Process {
 
 impl Processes {
     /// Writes the configuration of each replica, without starting any.
-    pub fn new(
+    pub(crate) fn new(
         command: &StartCommand,
         configurations: &[Vec<Endpoint>],
         logs: Option<&Path>,
@@ -109,7 +109,7 @@ impl Processes {
 
     /// Starts the replicas that do not run yet, and waits until all listen. The first one starts alone,
     /// because its command may build the program for all.
-    pub fn start_all(&mut self, notify: Notify) -> Result<(), String> {
+    pub(crate) fn start_all(&mut self, notify: Notify) -> Result<(), String> {
         let mut all = ReplicaId::all(self.endpoints.len());
         for id in all.clone() {
             if !self.is_up(id) {
@@ -123,7 +123,7 @@ impl Processes {
     }
 
     /// Starts some replicas of a program that is built. Returns whether they listen soon.
-    pub fn start_some(&mut self, replicas: ReplicaSet) -> Result<bool, String> {
+    pub(crate) fn start_some(&mut self, replicas: ReplicaSet) -> Result<bool, String> {
         replicas.iter().try_for_each(|id| self.spawn(id))?;
         let deadline = Instant::now() + USUAL_START;
         while !replicas.iter().all(|id| is_listening(&self.endpoints[id.index()].to_string())) {
@@ -136,7 +136,7 @@ impl Processes {
     }
 
     /// Starts a replica, and waits until it listens at its endpoint.
-    pub fn start(&mut self, id: ReplicaId) -> Result<(), String> {
+    pub(crate) fn start(&mut self, id: ReplicaId) -> Result<(), String> {
         self.spawn(id)?;
         // The error of a command has one line.
         self.wait_until_listening(id, &|_| ()).map_err(|error| error.replace("\n   ", ""))
@@ -223,7 +223,7 @@ impl Processes {
     }
 
     /// Kills a replica immediately.
-    pub fn kill(&mut self, id: ReplicaId) -> Result<(), String> {
+    pub(crate) fn kill(&mut self, id: ReplicaId) -> Result<(), String> {
         let child = self.running[id.index()].take();
         kill(&mut child.ok_or_else(|| format!("{id} is already down"))?);
         // The system may close the socket a moment later.
@@ -236,12 +236,12 @@ impl Processes {
     }
 
     /// Returns whether a replica was started and not killed.
-    pub fn is_up(&self, id: ReplicaId) -> bool {
+    pub(crate) fn is_up(&self, id: ReplicaId) -> bool {
         self.running[id.index()].is_some()
     }
 
     /// Returns the first replica that exited without being killed.
-    pub fn exited(&mut self) -> Option<ReplicaId> {
+    pub(crate) fn exited(&mut self) -> Option<ReplicaId> {
         let ended = |process: &mut Option<Process>| {
             process.as_mut().is_some_and(|it| matches!(it.child.try_wait(), Ok(Some(_))))
         };
@@ -306,7 +306,7 @@ fn kill(Process { child, errors }: &mut Process) {
 }
 
 /// Kills all replicas of all clusters and removes their configurations, before the program exits.
-pub fn kill_all() {
+pub(crate) fn kill_all() {
     let Running { supervisors, folders } = std::mem::take(&mut *running());
     drop(supervisors);
     for folder in folders {

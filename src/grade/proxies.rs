@@ -20,8 +20,8 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
-pub use crate::grade::proxies::observation::{Observation, Observer};
-pub use crate::grade::proxies::reading::{Content, Sent};
+pub(crate) use crate::grade::proxies::observation::{Observation, Observer};
+pub(crate) use crate::grade::proxies::reading::{Content, Sent};
 
 use crate::config::Endpoint;
 use crate::grade::proxies::inbound::Inbound;
@@ -32,7 +32,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
 /// The proxies of a cluster. They end with their runtime.
-pub struct Proxies {
+pub(crate) struct Proxies {
     runtime: Handle,
     /// For each replica, the endpoints in its configuration: its own, and proxies for all others.
     pub configurations: Vec<Vec<Endpoint>>,
@@ -48,7 +48,7 @@ pub struct Proxies {
 
 impl Proxies {
     /// Reserves the ports of the proxies for replicas with these endpoints.
-    pub fn new(
+    pub(crate) fn new(
         runtime: &Handle,
         replicas: &[Endpoint],
         observer: Observer,
@@ -70,7 +70,7 @@ impl Proxies {
     }
 
     /// Accepts connections in place of these replicas.
-    pub fn listen_for(&mut self, receivers: ReplicaSet) -> Result<(), String> {
+    pub(crate) fn listen_for(&mut self, receivers: ReplicaSet) -> Result<(), String> {
         let _runtime = self.runtime.enter();
         for (link, socket) in self.closed.extract_if(.., |(link, _)| receivers.contains(link.to)) {
             let failed = |error| format!("cannot listen in place of {}: {error}", link.to);
@@ -87,7 +87,7 @@ impl Proxies {
     }
 
     /// Waits until a replica that listens answers calls, and opens the remaining links to it.
-    pub fn open_links(&mut self, to: ReplicaId) -> Result<(), String> {
+    pub(crate) fn open_links(&mut self, to: ReplicaId) -> Result<(), String> {
         if !self.serves(to, SERVE_LIMIT)? {
             let seconds = SERVE_LIMIT.as_secs();
             return Err(format!(
@@ -103,7 +103,7 @@ impl Proxies {
     }
 
     /// Opens the links among some replicas, if each answers a call within `limit`. Returns whether they do.
-    pub fn open_links_among(
+    pub(crate) fn open_links_among(
         &mut self,
         replicas: ReplicaSet,
         limit: Duration,
@@ -124,13 +124,13 @@ impl Proxies {
     }
 
     /// Like [`wait_for_dials`](Self::wait_for_dials), for the whole cluster.
-    pub fn wait_for_all_dials(&self) -> bool {
+    pub(crate) fn wait_for_all_dials(&self) -> bool {
         self.wait_for_dials(ReplicaSet::all(self.configurations.len()), DIAL_LIMIT)
     }
 
     /// Waits until some replicas have dialled each other, or until none has dialled for `limit`.
     /// Returns whether all have.
-    pub fn wait_for_dials(&self, replicas: ReplicaSet, limit: Duration) -> bool {
+    pub(crate) fn wait_for_dials(&self, replicas: ReplicaSet, limit: Duration) -> bool {
         let mut dialled = self.dialled.subscribe();
         let all = links_among(replicas).collect();
         self.runtime.block_on(async {
@@ -145,7 +145,7 @@ impl Proxies {
 
     /// Prepares for the restart of a replica. Introduces it to the others again, because it may
     /// have lost the identity that they know.
-    pub fn prepare_restart(&mut self, from: ReplicaId) -> Result<(), String> {
+    pub(crate) fn prepare_restart(&mut self, from: ReplicaId) -> Result<(), String> {
         self.introductions.forget(from);
         self.dialled.send_modify(|dialled| dialled.retain(|link| link.from != from));
         let open: Vec<_> = self.queues.keys().copied().filter(|link| link.from == from).collect();
@@ -172,12 +172,12 @@ impl Proxies {
     }
 
     /// Closes the links to a replica that goes down.
-    pub fn close_links(&mut self, to: ReplicaId) {
+    pub(crate) fn close_links(&mut self, to: ReplicaId) {
         self.queues.retain(|link, _| link.to != to);
     }
 
     /// Forwards a message to its receiver, if that is up.
-    pub fn forward(&self, link: LinkId, bytes: Bytes) {
+    pub(crate) fn forward(&self, link: LinkId, bytes: Bytes) {
         if let Some(queue) = self.queues.get(&link) {
             // The task of a link outlives its queue.
             queue.send(bytes).ok();

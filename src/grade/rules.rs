@@ -12,7 +12,7 @@ mod exchange;
 mod ledger;
 mod quorum;
 
-pub use crate::grade::rules::ledger::{Instance, Ledger};
+pub(crate) use crate::grade::rules::ledger::{Instance, Ledger};
 
 use crate::grade::finding::Finding;
 use crate::grade::rules::attributes::Reports;
@@ -24,7 +24,7 @@ use epaxos_protocol::quorum::Quorums;
 
 /// What `grade` judges in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scope {
+pub(crate) enum Scope {
     /// The invariants of a lesson, which may restart replicas and repeat requests.
     Lesson,
     /// Nothing. A user controls replicas that may be unfinished.
@@ -39,19 +39,19 @@ pub enum Scope {
 
 impl Scope {
     /// Returns whether a suite controls the run.
-    pub fn is_suite(self) -> bool {
+    pub(crate) fn is_suite(self) -> bool {
         !matches!(self, Self::Lesson | Self::Monitor)
     }
 
     /// Returns whether answers must have the right outcome.
-    pub fn has_outcomes(self) -> bool {
+    pub(crate) fn has_outcomes(self) -> bool {
         matches!(self, Self::Lesson | Self::Store)
     }
 }
 
 /// Checks the events of a run as they happen.
 #[derive(Debug)]
-pub struct Rules {
+pub(crate) struct Rules {
     scope: Scope,
     exchange: Exchange,
     ledger: Ledger,
@@ -60,23 +60,23 @@ pub struct Rules {
 
 impl Rules {
     /// Returns the rules for a run that is about to begin.
-    pub fn new(scope: Scope, quorums: Quorums) -> Self {
+    pub(crate) fn new(scope: Scope, quorums: Quorums) -> Self {
         let exchange = Exchange::new(quorums);
         Self { scope, exchange, ledger: Ledger::new(quorums), reports: Reports::default() }
     }
 
     /// Returns what is judged.
-    pub fn scope(&self) -> Scope {
+    pub(crate) fn scope(&self) -> Scope {
         self.scope
     }
 
     /// Returns what the messages have shown of the instances.
-    pub fn ledger(&self) -> &Ledger {
+    pub(crate) fn ledger(&self) -> &Ledger {
         &self.ledger
     }
 
     /// Records a request that is about to leave for a replica.
-    pub fn requested(&mut self, at: ReplicaId, command: &Command) {
+    pub(crate) fn requested(&mut self, at: ReplicaId, command: &Command) {
         match self.scope {
             Scope::Messages => self.exchange.requested(at, command),
             _ => self.ledger.requested(at, command),
@@ -84,7 +84,7 @@ impl Rules {
     }
 
     /// Checks a message that a replica has sent.
-    pub fn sent(&mut self, envelope: &Envelope) -> Option<Finding> {
+    pub(crate) fn sent(&mut self, envelope: &Envelope) -> Option<Finding> {
         if self.scope == Scope::Messages {
             return Some(self.exchange.sent(envelope)?.by([envelope.id.sender]));
         }
@@ -101,7 +101,7 @@ impl Rules {
     }
 
     /// Records a message that is about to leave for its receiver.
-    pub fn delivered(&mut self, envelope: &Envelope) {
+    pub(crate) fn delivered(&mut self, envelope: &Envelope) {
         match self.scope {
             Scope::Messages => self.exchange.delivered(envelope),
             _ => self.ledger.delivered(envelope),
@@ -109,7 +109,7 @@ impl Rules {
     }
 
     /// Checks that a request had its quorum before its answer.
-    pub fn answered(&mut self, at: ReplicaId, command: &Command) -> Option<Finding> {
+    pub(crate) fn answered(&mut self, at: ReplicaId, command: &Command) -> Option<Finding> {
         let broken = match self.scope {
             Scope::Lesson | Scope::Monitor => None,
             Scope::Messages => self.exchange.answered(at, command),
@@ -120,7 +120,7 @@ impl Rules {
     }
 
     /// Returns a Commit that some replica is still owed.
-    pub fn missing_commit(&self) -> Option<Finding> {
+    pub(crate) fn missing_commit(&self) -> Option<Finding> {
         match self.scope {
             Scope::Messages => self.exchange.missing_commit(),
             _ => self.ledger.missing_commit(),
@@ -128,7 +128,7 @@ impl Rules {
     }
 
     /// Describes a request without an answer, and how far it has come.
-    pub fn unanswered(&self, at: ReplicaId, command: &Command) -> Finding {
+    pub(crate) fn unanswered(&self, at: ReplicaId, command: &Command) -> Finding {
         let mut finding = match self.scope {
             Scope::Messages => self.exchange.progress(at, command).into(),
             _ => self.ledger.progress(at, command),

@@ -24,7 +24,7 @@ use epaxos_server::replica::{pack_events, unpack_events};
 
 /// A failed run.
 #[derive(Debug)]
-pub struct SavedFailure {
+pub(crate) struct SavedFailure {
     /// What has failed.
     pub verdict: Verdict,
     /// The configuration of the cluster.
@@ -35,7 +35,7 @@ pub struct SavedFailure {
 
 /// What has failed in a run.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct Verdict {
+pub(crate) struct Verdict {
     /// The test or the step that failed.
     pub title: String,
     /// Why it failed.
@@ -56,7 +56,7 @@ struct Header {
 
 /// Why a file does not open.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SavedFailureError {
+pub(crate) enum SavedFailureError {
     /// Its first line names another version.
     #[error("a later version of the program has saved this run")]
     Version,
@@ -70,7 +70,7 @@ pub enum SavedFailureError {
 
 impl SavedFailure {
     /// Saves the run of a cluster in `folder`, or else in a new temporary folder. Returns the file.
-    pub fn save(
+    pub(crate) fn save(
         cluster: &ExternalCluster,
         verdict: Verdict,
         folder: Option<&Path>,
@@ -95,12 +95,12 @@ impl SavedFailure {
     }
 
     /// Returns whether the bytes of a file are meant as a saved failure.
-    pub fn is_one(bytes: &[u8]) -> bool {
+    pub(crate) fn is_one(bytes: &[u8]) -> bool {
         bytes.starts_with(b"epaxos-failure ")
     }
 
     /// Reads the bytes of a file.
-    pub fn read(bytes: &[u8]) -> Result<Self, SavedFailureError> {
+    pub(crate) fn read(bytes: &[u8]) -> Result<Self, SavedFailureError> {
         let rest = bytes.strip_prefix(FIRST_LINE.trim_ascii_end());
         let encoded = rest
             .filter(|rest| rest.first().is_none_or(u8::is_ascii_whitespace))

@@ -11,7 +11,7 @@ use epaxos_core::lesson::{Lesson, LessonError};
 
 /// What a submission is run through.
 #[derive(Clone, Debug)]
-pub enum Scenario {
+pub(crate) enum Scenario {
     /// A lesson, and what can be seen of it.
     Lesson(Box<Lesson>, OutsideView),
     /// A built-in suite.
@@ -20,13 +20,13 @@ pub enum Scenario {
 
 impl Scenario {
     /// Returns the scenario of a lesson.
-    pub fn of_lesson(lesson: Lesson) -> Self {
+    pub(crate) fn of_lesson(lesson: Lesson) -> Self {
         let view = OutsideView::of(&lesson);
         Self::Lesson(Box::new(lesson), view)
     }
 
     /// Returns the title.
-    pub fn title(&self) -> &str {
+    pub(crate) fn title(&self) -> &str {
         match self {
             Self::Lesson(lesson, _) => &lesson.title,
             Self::Suite(suite) => suite.title,
@@ -34,7 +34,7 @@ impl Scenario {
     }
 
     /// Returns the points of a submission that passes.
-    pub fn maximum(&self) -> u32 {
+    pub(crate) fn maximum(&self) -> u32 {
         match self {
             Self::Lesson(lesson, _) => lesson.points,
             Self::Suite(suite) => suite.points(),
@@ -42,7 +42,7 @@ impl Scenario {
     }
 
     /// Returns the size of the largest cluster.
-    pub fn replicas(&self) -> usize {
+    pub(crate) fn replicas(&self) -> usize {
         match self {
             Self::Lesson(lesson, _) => lesson.config.replicas(),
             Self::Suite(suite) => suite.replicas(),
@@ -50,12 +50,12 @@ impl Scenario {
     }
 
     /// Returns the first command that external replicas cannot follow.
-    pub fn obstacle(&self) -> Option<&LessonError> {
+    pub(crate) fn obstacle(&self) -> Option<&LessonError> {
         if let Self::Lesson(_, view) = self { view.obstacle.as_ref() } else { None }
     }
 
     /// Returns why a result may not mean what the author of the scenario thinks.
-    pub fn warnings(&self) -> &[String] {
+    pub(crate) fn warnings(&self) -> &[String] {
         if let Self::Lesson(_, view) = self { &view.warnings } else { &[] }
     }
 
@@ -63,7 +63,7 @@ impl Scenario {
     /// one occurred. An error is the reason why the scenario did not start.
     ///
     /// A suite passes its marks so far to `tested` after each test.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         setup: &Setup,
         notify: Notify,

@@ -12,7 +12,7 @@ use epaxos_server::security::credentials::Credentials;
 
 /// The options for the scenarios of one submission.
 #[derive(Clone, Debug)]
-pub struct Setup {
+pub(crate) struct Setup {
     /// The endpoints for a cluster of as many replicas. A cluster of another size gets free ports.
     pub endpoints: Vec<Endpoint>,
     /// The command that starts one replica. `None` means that the replicas already run.
@@ -37,7 +37,7 @@ pub struct Setup {
 
 impl Setup {
     /// Returns the options for a cluster, and the ports that must stay reserved until it has ended.
-    pub fn cluster(
+    pub(crate) fn cluster(
         &self,
         replicas: usize,
     ) -> Result<(ExternalClusterOptions, Vec<ReservedPort>), String> {

@@ -4,7 +4,7 @@ use clap::ValueEnum;
 
 /// The language of a starter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Language {
+pub(crate) enum Language {
     /// Go, with the compiled `.proto` files.
     Go,
     /// Python.
@@ -13,7 +13,7 @@ pub enum Language {
 
 /// A file of a starter.
 #[derive(Clone, Copy, Debug)]
-pub struct StarterFile {
+pub(crate) struct StarterFile {
     /// Its path in the folder of the starter.
     pub path: &'static str,
     /// Its content.
@@ -22,13 +22,13 @@ pub struct StarterFile {
 
 impl StarterFile {
     /// Returns whether the file is a script.
-    pub fn is_executable(&self) -> bool {
+    pub(crate) fn is_executable(&self) -> bool {
         self.text.starts_with("#!")
     }
 }
 
 /// The file of each starter into which a student writes the solution.
-pub const SOLUTIONS: [&str; 2] = ["replica/replica.go", "replica/replica.py"];
+pub(crate) const SOLUTIONS: [&str; 2] = ["replica/replica.go", "replica/replica.py"];
 
 /// Lists files of the package that keep their paths below a folder.
 macro_rules! files {
@@ -42,7 +42,7 @@ macro_rules! files {
 
 impl Language {
     /// Returns the files of the starter.
-    pub fn files(self) -> Vec<StarterFile> {
+    pub(crate) fn files(self) -> Vec<StarterFile> {
         let own = match self {
             Self::Go => &files!("assets/starters/go/" as "":
                 "run", "go.mod", "go.sum", "config/config.go", "client/client.go", "replica/replica.go",

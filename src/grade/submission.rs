@@ -7,7 +7,7 @@ mod second_labs;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 
-pub use crate::grade::submission::program::PROGRAM;
+pub(crate) use crate::grade::submission::program::PROGRAM;
 pub(crate) use crate::grade::submission::program::start_command;
 
 use crate::grade::processes::StartCommand;
@@ -15,7 +15,7 @@ use crate::inbox::{Inbox, MAY_BE_CLASS, Notes, Room, printable};
 
 /// The replica of one author.
 #[derive(Clone, Debug)]
-pub struct Submission {
+pub(crate) struct Submission {
     /// The name in the gradebook.
     pub name: String,
     /// The command that starts a replica, or the reason why there is none.
@@ -36,7 +36,7 @@ pub(crate) struct Submissions {
 impl Submissions {
     /// Finds the lab of each student, and unpacks it into `room`. `line` starts a replica in the folder
     /// of a lab. Without it, the program [`PROGRAM`] in or below that folder does.
-    pub fn of(inbox: Inbox, line: Option<&OsStr>, room: Option<&Room>) -> Self {
+    pub(crate) fn of(inbox: Inbox, line: Option<&OsStr>, room: Option<&Room>) -> Self {
         let Inbox { students, mut unread, lacks_students } = inbox;
         let is_alone = students.len() == 1;
         let mut rows = Vec::new();
@@ -61,7 +61,7 @@ impl Submissions {
 
 /// Makes names distinct: a repeated name gets a number. Replaces control characters, which could
 /// destroy a table.
-pub fn distinct(names: impl IntoIterator<Item = String>) -> Vec<String> {
+pub(crate) fn distinct(names: impl IntoIterator<Item = String>) -> Vec<String> {
     let names: Vec<String> = names.into_iter().map(|name| printable(&name)).collect();
     let mut taken: BTreeSet<String> = names.iter().cloned().collect();
     let mut seen = BTreeSet::new();
@@ -77,7 +77,7 @@ pub fn distinct(names: impl IntoIterator<Item = String>) -> Vec<String> {
 }
 
 /// Returns distinct names of folders for these names.
-pub fn folder_names(names: impl IntoIterator<Item = String>) -> Vec<String> {
+pub(crate) fn folder_names(names: impl IntoIterator<Item = String>) -> Vec<String> {
     distinct(names.into_iter().map(|name| {
         // These names would lead to another folder.
         if name.chars().all(|c| c == '.') { "-".repeat(name.len()) } else { name.replace('/', "-") }

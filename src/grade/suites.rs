@@ -27,7 +27,7 @@ use crate::grade::suites::trial::{Checked, Stop, Test, Trial};
 
 /// A list of tests, each of which is worth one point.
 #[derive(Debug)]
-pub struct Suite {
+pub(crate) struct Suite {
     /// The name, as `grade` accepts it.
     pub name: &'static str,
     /// The title.
@@ -37,7 +37,7 @@ pub struct Suite {
 }
 
 /// The suites, in the order of a course.
-pub static SUITES: [Suite; 5] = [
+pub(crate) static SUITES: [Suite; 5] = [
     Suite { name: "part-a", title: "Communication", scope: Scope::Messages, tests: part_a::TESTS },
     Suite { name: "part-b", title: "The log", scope: Scope::Log, tests: part_b::TESTS },
     Suite { name: "part-c", title: "Execution", scope: Scope::Store, tests: part_c::TESTS },
@@ -47,17 +47,17 @@ pub static SUITES: [Suite; 5] = [
 
 impl Suite {
     /// Returns the suite with a name.
-    pub fn named(name: &str) -> Option<&'static Self> {
+    pub(crate) fn named(name: &str) -> Option<&'static Self> {
         SUITES.iter().find(|suite| suite.name == name)
     }
 
     /// Returns the points of a submission that passes.
-    pub fn points(&self) -> u32 {
+    pub(crate) fn points(&self) -> u32 {
         self.tests.iter().map(|_| 1).sum()
     }
 
     /// Returns the size of the largest cluster.
-    pub fn replicas(&self) -> usize {
+    pub(crate) fn replicas(&self) -> usize {
         self.tests.iter().map(|test| test.replicas).max().unwrap_or_default()
     }
 

@@ -22,7 +22,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 /// The caller must keep the standard input of the supervisor open for as long as `command` may run.
 /// The supervisor has its own process group: Ctrl-C in the terminal would otherwise end the
 /// supervisor, and `command` would continue.
-pub fn supervised(program: &Path, command: &[&OsStr]) -> Command {
+pub(crate) fn supervised(program: &Path, command: &[&OsStr]) -> Command {
     let mut supervisor = Command::new(program);
     supervisor.arg("supervise").arg("--").args(command).stdin(Stdio::piped()).process_group(0);
     supervisor
@@ -30,7 +30,7 @@ pub fn supervised(program: &Path, command: &[&OsStr]) -> Command {
 
 /// Runs this process as the supervisor of a command: it waits until the command ends or standard
 /// input closes. Then it exits with the status of the command.
-pub fn run(command: &[OsString]) -> anyhow::Result<()> {
+pub(crate) fn run(command: &[OsString]) -> anyhow::Result<()> {
     let (program, arguments) = command.split_first().context("the command is missing")?;
     let mut supervised = Command::new(program);
     supervised.args(arguments).stdin(Stdio::null()).process_group(0);

@@ -24,7 +24,7 @@ use epaxos_protocol::command::shown;
 
 /// Why an archive was not unpacked. The message continues a sentence that begins with its name.
 #[derive(Debug, thiserror::Error)]
-pub enum ArchiveError {
+pub(crate) enum ArchiveError {
     #[error("is not in the format tar, tar with gzip, or zip; unpack it into a folder of its own")]
     Format,
     #[error("unpacks to more than {}, {LIMIT_ADVICE}", size(BYTES_MAX))]
@@ -43,14 +43,14 @@ pub enum ArchiveError {
 
 /// The size and the number of the entries of several archives, with the skipped ones.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Usage {
+pub(crate) struct Usage {
     bytes: u64,
     entries: usize,
 }
 
 impl Usage {
     /// Counts entries, unless they would exceed a limit.
-    pub fn add(&mut self, entries: usize, bytes: u64) -> Result<(), ArchiveError> {
+    pub(crate) fn add(&mut self, entries: usize, bytes: u64) -> Result<(), ArchiveError> {
         if self.entries + entries > ENTRIES_MAX {
             return Err(ArchiveError::TooMany);
         }
@@ -63,22 +63,22 @@ impl Usage {
     }
 
     /// Like [`add`](Self::add).
-    pub fn include(&mut self, other: Self) -> Result<(), ArchiveError> {
+    pub(crate) fn include(&mut self, other: Self) -> Result<(), ArchiveError> {
         self.add(other.entries, other.bytes)
     }
 
     /// Returns what was added to an earlier value.
-    pub fn since(self, earlier: Self) -> Self {
+    pub(crate) fn since(self, earlier: Self) -> Self {
         Self { bytes: self.bytes - earlier.bytes, entries: self.entries - earlier.entries }
     }
 
-    pub fn bytes_left(&self) -> u64 {
+    pub(crate) fn bytes_left(&self) -> u64 {
         BYTES_MAX - self.bytes
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
+pub(crate) enum Format {
     Zip,
     Gzip,
     Tar,
@@ -89,7 +89,7 @@ pub enum Format {
 impl Format {
     /// Recognizes an archive by its first bytes. The name says little: a browser may have changed it, or removed
     /// the compression.
-    pub fn of(start: &[u8]) -> Option<Self> {
+    pub(crate) fn of(start: &[u8]) -> Option<Self> {
         match start {
             [b'P', b'K', 3 | 5, ..] => Some(Self::Zip),
             [0x1f, 0x8b, ..] => Some(Self::Gzip),
@@ -115,7 +115,7 @@ fn is_tar(start: &[u8]) -> bool {
 }
 
 /// Returns the paths in a zip file, and none for any other file.
-pub fn paths_in_zip(archive: &Path) -> Vec<PathBuf> {
+pub(crate) fn paths_in_zip(archive: &Path) -> Vec<PathBuf> {
     let paths = || -> Result<_, ZipError> {
         let archive = ZipArchive::new(BufReader::new(File::open(archive)?))?;
         let names =
@@ -126,7 +126,7 @@ pub fn paths_in_zip(archive: &Path) -> Vec<PathBuf> {
 }
 
 /// Returns the paths in a tar file up to its first error or a limit, and none for any other file.
-pub fn first_paths_in_tar(archive: &Path) -> Vec<PathBuf> {
+pub(crate) fn first_paths_in_tar(archive: &Path) -> Vec<PathBuf> {
     let paths = || -> io::Result<_> {
         let mut file = BufReader::new(File::open(archive)?);
         let stream: Box<dyn Read> = match Format::of(file.fill_buf()?) {
@@ -143,7 +143,7 @@ pub fn first_paths_in_tar(archive: &Path) -> Vec<PathBuf> {
 
 /// Unpacks an archive into an empty folder. Leaves out the files and folders whose names are skipped, and the links
 /// that lead to nothing inside the folder. Returns these links.
-pub fn unpack(
+pub(crate) fn unpack(
     archive: &Path,
     folder: &Path,
     is_skipped: fn(&str) -> bool,

@@ -10,7 +10,7 @@ use crate::inbox::room::Room;
 use crate::inbox::sites;
 
 /// Returns whether an item is a mailbox, a collection of mails, or the download from a course site.
-pub fn is_class(item: &Item, room: Option<&Room>) -> bool {
+pub(crate) fn is_class(item: &Item, room: Option<&Room>) -> bool {
     let mut opener = Opener::new(room, Notes::default());
     match item.content() {
         Content::Mailbox => true,

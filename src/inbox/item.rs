@@ -11,7 +11,7 @@ use crate::inbox::names::{is_archive_name, is_document_name, is_known_extra, quo
 
 /// A file or a folder. It displays as its label in quotation marks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Item {
+pub(crate) struct Item {
     /// Where the teacher finds it, also inside other files: `ann.zip/lab.tgz`.
     pub label: String,
     /// Where it is now.
@@ -20,7 +20,7 @@ pub struct Item {
 
 /// What an item is, whatever its name says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Content {
+pub(crate) enum Content {
     Folder,
     Archive,
     /// A file of an office suite, which is XML in a zip file.
@@ -35,20 +35,20 @@ pub enum Content {
 
 impl Content {
     /// Returns whether it is a file that wraps other files.
-    pub fn is_wrapping(self) -> bool {
+    pub(crate) fn is_wrapping(self) -> bool {
         matches!(self, Self::Archive | Self::Mail | Self::Mailbox)
     }
 }
 
 impl Item {
     /// Returns a file or a folder that the teacher has named, and so may be a link.
-    pub fn named(path: &Path) -> Self {
+    pub(crate) fn named(path: &Path) -> Self {
         let label = readable(path.file_name().unwrap_or_default());
         Self { label, path: resolved(path) }
     }
 
     /// Returns the last part of the label.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.label.rsplit('/').next().unwrap_or_default()
     }
 
@@ -59,13 +59,13 @@ impl Item {
     }
 
     /// Returns the folder that lies some levels above.
-    pub fn above(&self, levels: usize) -> Option<Self> {
+    pub(crate) fn above(&self, levels: usize) -> Option<Self> {
         let label = self.label.rsplitn(levels + 1, '/').nth(levels)?;
         Some(Self { label: label.to_owned(), path: self.path.ancestors().nth(levels)?.to_owned() })
     }
 
     /// Returns the entries of a folder in order, without the known extras.
-    pub fn children(&self) -> io::Result<Vec<Self>> {
+    pub(crate) fn children(&self) -> io::Result<Vec<Self>> {
         let entries = fs::read_dir(&self.path)?;
         let children = entries.map(|entry| Ok(self.join(entry?.file_name().as_ref())));
         let mut children = children.collect::<io::Result<Vec<_>>>()?;
@@ -74,7 +74,7 @@ impl Item {
         Ok(children)
     }
 
-    pub fn content(&self) -> Content {
+    pub(crate) fn content(&self) -> Content {
         match self.path.symlink_metadata() {
             Ok(own) if own.is_dir() => Content::Folder,
             Ok(own) if !own.is_file() => Content::Special,
@@ -112,25 +112,25 @@ impl Item {
     }
 
     /// Returns whether it is worth opening. A file that only has the name of an archive gets the reason why it is none.
-    pub fn may_wrap(&self) -> bool {
+    pub(crate) fn may_wrap(&self) -> bool {
         let content = self.content();
         content.is_wrapping() || content == Content::Plain && is_archive_name(self.name())
     }
 
     /// Returns whether it may be a part of a program.
-    pub fn is_source(&self) -> bool {
+    pub(crate) fn is_source(&self) -> bool {
         self.content() == Content::Plain
             && !is_document_name(self.name())
             && !is_archive_name(self.name())
     }
 
     /// Returns whether it is the text of a mail, and so no file of its own.
-    pub fn is_mail_text(&self) -> bool {
+    pub(crate) fn is_mail_text(&self) -> bool {
         self.name() == mail::TEXT
     }
 
     /// Returns whether it is a virtual environment of Python or conda, under any name.
-    pub fn is_environment(&self) -> bool {
+    pub(crate) fn is_environment(&self) -> bool {
         let has = |name| self.path.join(name).exists();
         // After `python -m venv .`, the folder has the student's work too.
         let is_usual = |child: &Self| {
@@ -143,7 +143,7 @@ impl Item {
     }
 
     /// Returns whether two files or folders have equal contents.
-    pub fn is_copy_of(&self, other: &Self) -> io::Result<bool> {
+    pub(crate) fn is_copy_of(&self, other: &Self) -> io::Result<bool> {
         match [self, other].map(Self::content) {
             [own, others] if own != others => Ok(false),
             [Content::Special, _] => Ok(self.path.read_link()? == other.path.read_link()?),
@@ -167,12 +167,12 @@ impl fmt::Display for Item {
 }
 
 /// Returns a path without links, or as it is if it leads nowhere.
-pub fn resolved(path: &Path) -> PathBuf {
+pub(crate) fn resolved(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
 /// Names items in a sentence: `"a", "b" and "c"`.
-pub fn listed<'a>(items: impl IntoIterator<Item = &'a Item>) -> String {
+pub(crate) fn listed<'a>(items: impl IntoIterator<Item = &'a Item>) -> String {
     let names: Vec<_> = items.into_iter().map(Item::to_string).collect();
     match &names[..] {
         [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),

@@ -11,7 +11,7 @@ use crate::inbox::names::readable;
 
 /// What the header of a mail says.
 #[derive(Debug)]
-pub struct Head {
+pub(crate) struct Head {
     pub sender: Option<Sender>,
     pub subject: String,
     /// Seconds since 1970.
@@ -19,14 +19,14 @@ pub struct Head {
 }
 
 #[derive(Debug)]
-pub struct Sender {
+pub(crate) struct Sender {
     name: Option<String>,
     address: String,
 }
 
 impl Head {
     /// Returns the header with which a file begins, if it is a mail.
-    pub fn of(start: &[u8]) -> Option<Self> {
+    pub(crate) fn of(start: &[u8]) -> Option<Self> {
         // The parser would skip the first line of a lesson or a script.
         if without_mark(start).starts_with(b"#") {
             return None;
@@ -47,7 +47,7 @@ impl Head {
 
 impl Sender {
     /// Returns what tells two people apart. A course site or a mailing list writes for all of them from one address.
-    pub fn key(&self) -> String {
+    pub(crate) fn key(&self) -> String {
         let is_shared =
             ["reply", "notification", " via "].iter().any(|word| self.to_string().contains(word));
         if is_shared { self.to_string() } else { self.address.clone() }
@@ -64,20 +64,20 @@ impl fmt::Display for Sender {
 }
 
 /// Returns whether a subject is that of a forwarded mail, in some common languages.
-pub fn is_forward(subject: &str) -> bool {
+pub(crate) fn is_forward(subject: &str) -> bool {
     ["fw:", "fwd:", "wg:", "tr:", "rv:"]
         .iter()
         .any(|start| subject.to_lowercase().starts_with(start))
 }
 
 /// A file inside a mail or a mailbox.
-pub struct Part {
+pub(crate) struct Part {
     pub name: String,
     pub content: Vec<u8>,
 }
 
 /// Returns the decoded text of a mail as [`TEXT`], and then its attachments.
-pub fn parts(bytes: &[u8]) -> Vec<Part> {
+pub(crate) fn parts(bytes: &[u8]) -> Vec<Part> {
     let bytes = without_mark(bytes);
     let mail = MessageParser::new().parse(bytes).unwrap_or_default();
     // A note that begins like a mail may have its token among the headers.
@@ -99,13 +99,13 @@ pub fn parts(bytes: &[u8]) -> Vec<Part> {
 }
 
 /// Returns whether a mailbox has more than one mail.
-pub fn has_several(mailbox: impl BufRead) -> bool {
+pub(crate) fn has_several(mailbox: impl BufRead) -> bool {
     let lines = mailbox.split(b'\n').map_while(Result::ok);
     lines.filter(|line| is_separator(line)).nth(1).is_some()
 }
 
 /// Returns the mails of a mailbox.
-pub fn split(mailbox: &[u8]) -> Vec<Part> {
+pub(crate) fn split(mailbox: &[u8]) -> Vec<Part> {
     let mut mails: Vec<Part> = Vec::new();
     for line in mailbox.split_inclusive(|byte| *byte == b'\n') {
         if is_separator(line) {
@@ -119,7 +119,7 @@ pub fn split(mailbox: &[u8]) -> Vec<Part> {
 
 /// Returns whether a text begins with the line before a mail in a mailbox: "From", a sender and a time. The splitter of
 /// `mail_parser` would also end a mail at a sentence that begins with that word.
-pub fn is_separator(text: &[u8]) -> bool {
+pub(crate) fn is_separator(text: &[u8]) -> bool {
     static SEPARATOR: LazyLock<Regex> = LazyLock::new(|| {
         let pattern =
             r"(?-u)^From (\S* +(Mon|Tue|Wed|Thu|Fri|Sat|Sun),? .*\d|(-|\S+@\S+)? *\r?(\n|$))";
@@ -134,4 +134,4 @@ fn without_mark(bytes: &[u8]) -> &[u8] {
 }
 
 /// The name of the part with the text of a mail.
-pub const TEXT: &str = "(text).txt";
+pub(crate) const TEXT: &str = "(text).txt";

@@ -9,7 +9,7 @@ use unicode_normalization::UnicodeNormalization;
 use epaxos_protocol::command::shown;
 
 /// Returns a name with composed accents. Bytes that are not UTF-8 count as Latin-1, so different ones stay apart.
-pub fn readable(name: &OsStr) -> String {
+pub(crate) fn readable(name: &OsStr) -> String {
     let chunks = name.as_encoded_bytes().utf8_chunks();
     let signs = chunks.flat_map(|chunk| {
         chunk.valid().chars().chain(chunk.invalid().iter().copied().map(char::from))
@@ -19,17 +19,17 @@ pub fn readable(name: &OsStr) -> String {
 
 /// Returns a name as it is, so that a teacher can search for it. Replaces only control characters, which could destroy
 /// a table.
-pub fn printable(name: &str) -> String {
+pub(crate) fn printable(name: &str) -> String {
     name.replace(shown::is_control, "\u{fffd}")
 }
 
 /// Like [`printable`], in quotation marks.
-pub fn quoted(name: &str) -> String {
+pub(crate) fn quoted(name: &str) -> String {
     format!("\"{}\"", printable(name))
 }
 
 /// Returns whether a file or a folder comes from an operating system or a tool, and has no work of a student.
-pub fn is_known_extra(name: &str) -> bool {
+pub(crate) fn is_known_extra(name: &str) -> bool {
     is_of_other_machine(name)
         || EXTRAS.contains(&name)
         || ["~$", ".~lock.", ".#"].iter().any(|lock| name.starts_with(lock))
@@ -37,22 +37,22 @@ pub fn is_known_extra(name: &str) -> bool {
 }
 
 /// Returns whether a file or a folder of this name works only where it was made.
-pub fn is_of_other_machine(name: &str) -> bool {
+pub(crate) fn is_of_other_machine(name: &str) -> bool {
     [".build", ".venv", "venv", "__pycache__", "__MACOSX"].contains(&name) || name.starts_with("._")
 }
 
 /// Returns whether a name promises an archive.
-pub fn is_archive_name(name: &str) -> bool {
+pub(crate) fn is_archive_name(name: &str) -> bool {
     without(ARCHIVES, name).is_some()
 }
 
 /// Returns whether a name promises a text, a picture or data, and no program.
-pub fn is_document_name(name: &str) -> bool {
+pub(crate) fn is_document_name(name: &str) -> bool {
     without(DOCUMENTS, name).is_some() || name.eq_ignore_ascii_case("readme")
 }
 
 /// Returns a name without its extensions. Only known ones count, since `j.li` and `j.wu` are two students.
-pub fn stem(name: &str) -> &str {
+pub(crate) fn stem(name: &str) -> &str {
     let mut stem = without(OTHERS, name).unwrap_or(name);
     while let Some(shorter) = without(ARCHIVES, stem).or_else(|| without(DOCUMENTS, stem)) {
         stem = shorter;
@@ -68,7 +68,7 @@ fn without<'a>(extensions: &str, name: &'a str) -> Option<&'a str> {
 
 /// Splits a name such as `ann (1).zip` or `ann.tar-1.gz` into the original name and the number of the copy.
 /// `team-1.zip` is no copy.
-pub fn split_copy(name: &str) -> (String, Option<&str>) {
+pub(crate) fn split_copy(name: &str) -> (String, Option<&str>) {
     static COPY: LazyLock<Regex> = LazyLock::new(|| {
         let forms = [
             r"^(.+?) ?\(([0-9]{1,2})\)((?:\.[[:alnum:]]+)*)$",
@@ -84,7 +84,7 @@ pub fn split_copy(name: &str) -> (String, Option<&str>) {
 }
 
 /// Returns whether a mail program has named a file: after the subject, or with a word that says nothing.
-pub fn is_of_mail_program(name: &str, subject: &str) -> bool {
+pub(crate) fn is_of_mail_program(name: &str, subject: &str) -> bool {
     // The time of delivery, a unique word, and the host.
     static MAILDIR: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"^[0-9]{10}\.[^.]+\.").expect("a valid pattern"));

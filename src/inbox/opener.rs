@@ -16,7 +16,7 @@ use crate::inbox::room::{Room, Unpacked};
 
 /// What the teacher should know about the files of a student.
 #[derive(Clone, Debug, Default)]
-pub struct Notes {
+pub(crate) struct Notes {
     /// Why the mark may be wrong even if it is full: the row may not be that of exactly one student, or of one lab.
     pub doubts: Vec<String>,
     /// What has not counted, and why.
@@ -24,14 +24,14 @@ pub struct Notes {
 }
 
 impl Notes {
-    pub fn all(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &String> {
         self.doubts.iter().chain(&self.files)
     }
 }
 
 /// Why an item was not opened.
 #[derive(Debug, thiserror::Error)]
-pub enum OpenError {
+pub(crate) enum OpenError {
     #[error("{0} is an archive; unpack it into a folder of its own")]
     NoRoom(Item),
     #[error("{0} lies inside {DEPTH_MAX} other archives or mails, which is the limit")]
@@ -40,7 +40,7 @@ pub enum OpenError {
     Unpacking(Item, ArchiveError),
 }
 
-pub struct Opener<'a> {
+pub(crate) struct Opener<'a> {
     room: Option<&'a Room>,
     /// The opened files. They are removed with the opener, unless it keeps them.
     folders: Vec<TempDir>,
@@ -51,29 +51,29 @@ pub struct Opener<'a> {
 
 impl<'a> Opener<'a> {
     /// Returns an opener that unpacks into `room`, and adds to some notes.
-    pub fn new(room: Option<&'a Room>, notes: Notes) -> Self {
+    pub(crate) fn new(room: Option<&'a Room>, notes: Notes) -> Self {
         Self { room, folders: Vec::new(), usage: Usage::default(), senders: BTreeSet::new(), notes }
     }
 
-    pub fn note(&mut self, sentence: String) {
+    pub(crate) fn note(&mut self, sentence: String) {
         self.notes.files.push(sentence);
     }
 
-    pub fn doubt(&mut self, sentence: String) {
+    pub(crate) fn doubt(&mut self, sentence: String) {
         self.notes.doubts.push(sentence);
     }
 
     /// Names the files that make one mark. They may be of several students.
-    pub fn count_together<'item>(&mut self, files: impl IntoIterator<Item = &'item Item>) {
+    pub(crate) fn count_together<'item>(&mut self, files: impl IntoIterator<Item = &'item Item>) {
         self.doubt(format!("{} count together", listed(files)));
     }
 
     /// Lets the files that are open last as long as the room.
-    pub fn keep_folders(&mut self) {
+    pub(crate) fn keep_folders(&mut self) {
         self.folders.drain(..).for_each(|folder| _ = folder.keep());
     }
 
-    pub fn finish(mut self) -> Notes {
+    pub(crate) fn finish(mut self) -> Notes {
         if self.senders.len() > 1 {
             let senders: Vec<_> = self.senders.iter().map(|sender| printable(sender)).collect();
             self.notes.doubts.push(format!(
@@ -87,7 +87,7 @@ impl<'a> Opener<'a> {
     }
 
     /// Like [`Item::children`], and notes an error.
-    pub fn children(&mut self, folder: &Item) -> Vec<Item> {
+    pub(crate) fn children(&mut self, folder: &Item) -> Vec<Item> {
         folder.children().unwrap_or_else(|error| {
             self.note(format!("not read: {folder}: {error}"));
             Vec::new()
@@ -95,7 +95,7 @@ impl<'a> Opener<'a> {
     }
 
     /// Returns all files below a folder, except those of environments.
-    pub fn files_below(&mut self, folder: &Item) -> Vec<Item> {
+    pub(crate) fn files_below(&mut self, folder: &Item) -> Vec<Item> {
         let (files, environments) = self.walk(folder);
         for environment in environments {
             self.note(format!("left out: {environment} is a virtual environment"));
@@ -123,7 +123,7 @@ impl<'a> Opener<'a> {
     }
 
     /// Unpacks a file that lies inside `depth` others. Returns a folder with its label.
-    pub fn open(&mut self, file: &Item, depth: usize) -> Result<Item, OpenError> {
+    pub(crate) fn open(&mut self, file: &Item, depth: usize) -> Result<Item, OpenError> {
         if depth >= DEPTH_MAX {
             return Err(OpenError::TooDeep(file.clone()));
         }
@@ -143,7 +143,11 @@ impl<'a> Opener<'a> {
     }
 
     /// Copies single files into one folder, each under a new name. `owner` labels that folder.
-    pub fn gather(&mut self, owner: &str, files: &[(&Item, &str)]) -> Result<Item, OpenError> {
+    pub(crate) fn gather(
+        &mut self,
+        owner: &str,
+        files: &[(&Item, &str)],
+    ) -> Result<Item, OpenError> {
         let owner = Item { label: owner.to_owned(), path: PathBuf::new() };
         let room = self.room.ok_or_else(|| OpenError::NoRoom(owner.clone()))?;
         let folder = room.new_folder().map_err(ArchiveError::Io).and_then(|folder| {

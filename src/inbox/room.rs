@@ -12,7 +12,7 @@ use crate::inbox::item::resolved;
 
 /// Only the content of an archive tells whose it is. The room keeps that content until its owner opens the archive.
 #[derive(Debug, Default)]
-pub struct Room {
+pub(crate) struct Room {
     /// Created on demand, since a check of lessons needs none.
     folder: RefCell<Option<TempDir>>,
     /// By the canonical path of the packed file.

@@ -9,7 +9,7 @@ use crate::inbox::names::is_known_extra;
 
 /// The parts of such a name.
 #[derive(Debug)]
-pub struct SiteName {
+pub(crate) struct SiteName {
     /// The name and the id, since two students may share a name.
     pub student: String,
     /// What the student has called the file.
@@ -21,7 +21,7 @@ pub struct SiteName {
     pub is_doubtful: bool,
 }
 
-pub fn parse(name: &str) -> Option<SiteName> {
+pub(crate) fn parse(name: &str) -> Option<SiteName> {
     let found = PATTERNS.iter().find_map(|pattern| pattern.captures(name))?;
     let part = |name| found.name(name).map(|part| part.as_str());
     let file = part("file").unwrap_or(name);
@@ -36,7 +36,7 @@ pub fn parse(name: &str) -> Option<SiteName> {
 
 /// Parses the names of one folder. `cs_425_3_ann` and `cs_425_3_ben` only resemble the names of Canvas, whose download
 /// has students of different names and ids, or else a few files with different ids.
-pub fn parse_all(names: &[&str]) -> Vec<Option<SiteName>> {
+pub(crate) fn parse_all(names: &[&str]) -> Vec<Option<SiteName>> {
     let mut all: Vec<_> = names.iter().map(|name| parse(name)).collect();
     let (people, ids): (BTreeSet<_>, BTreeSet<_>) = all
         .iter()
@@ -61,7 +61,7 @@ pub fn parse_all(names: &[&str]) -> Vec<Option<SiteName>> {
 }
 
 /// Returns whether these are the entries of a download with several students. It may have a few other files.
-pub fn is_download<'a>(names: impl Iterator<Item = &'a str>) -> bool {
+pub(crate) fn is_download<'a>(names: impl Iterator<Item = &'a str>) -> bool {
     let names: BTreeSet<_> = names.filter(|name| !is_known_extra(name)).collect();
     let mut uploads: Vec<_> =
         parse_all(&Vec::from_iter(names.clone())).into_iter().flatten().collect();
@@ -77,7 +77,7 @@ fn without_version(file: &str) -> String {
 }
 
 /// A download may list its files in this one.
-pub const INDEX: &str = "index.html";
+pub(crate) const INDEX: &str = "index.html";
 
 /// A lower number rather counts the weeks of a course than all files of a university.
 const FILE_ID_MIN: i64 = 100;

@@ -117,7 +117,7 @@ const CHECKED_AT_END: [Property; 3] =
 
 impl CheckReport {
     /// Checks a history of clients in which every key has the value `initial` at first.
-    pub fn of_history(history: ClientHistory, initial: Option<&command::Value>) -> Self {
+    pub(crate) fn of_history(history: ClientHistory, initial: Option<&command::Value>) -> Self {
         let (verdicts, property) = (history.verdicts_from(initial), Property::Linearizability);
         let with = |wanted| verdicts.iter().filter(move |it| it.verdict == wanted);
         let violations =
@@ -146,14 +146,14 @@ impl CheckReport {
     }
 
     /// Returns the violations, followed by the calls around those of linearizability.
-    pub fn findings(&self) -> Vec<String> {
+    pub(crate) fn findings(&self) -> Vec<String> {
         let violations = self.violations.iter().map(|it| format!("event {}: {it}", it.at));
         violations.chain(self.verdicts.iter().flat_map(|it| self.history.describe(it))).collect()
     }
 
     /// Returns the calls as a run for the monitor. After a violation, it has the calls of that key up
     /// to the offending answer.
-    pub fn run_of_clients(&self) -> RunTree {
+    pub(crate) fn run_of_clients(&self) -> RunTree {
         let calls = &self.history.calls;
         let offender = self.verdicts.iter().find_map(|it| Some(&calls[it.offender?]));
         let is_shown =
@@ -221,7 +221,7 @@ impl CheckReport {
     }
 
     /// Formats the result as one JSON object.
-    pub fn to_json(&self) -> Value {
+    pub(crate) fn to_json(&self) -> Value {
         let violations = self.violations.iter().map(|violation| {
             json!({
                 "event": violation.at,

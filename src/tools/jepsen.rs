@@ -42,7 +42,7 @@ pub fn read(text: &str) -> Result<ClientHistory, String> {
 }
 
 /// Reads a history of registers that have the value `initial` at first.
-pub fn read_from(text: &str, initial: Option<&Value>) -> Result<ClientHistory, String> {
+pub(crate) fn read_from(text: &str, initial: Option<&Value>) -> Result<ClientHistory, String> {
     let entries = entries::read(text)?;
     if entries.is_empty() {
         return Err("the history contains no operation, so nothing to check".to_owned());
@@ -61,7 +61,7 @@ pub fn read_from(text: &str, initial: Option<&Value>) -> Result<ClientHistory, S
 }
 
 /// Reads one value of a register, in EDN or JSON. A bare word is a string. `None` for `nil`.
-pub fn value(text: &str) -> Result<Option<Value>, String> {
+pub(crate) fn value(text: &str) -> Result<Option<Value>, String> {
     let values = match serde_json::from_str(text) {
         Ok(json @ (serde_json::Value::Null | serde_json::Value::Object(_))) => {
             vec![Datum::of_json(json)]

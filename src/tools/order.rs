@@ -17,7 +17,7 @@ mod tests;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-pub use crate::tools::order::file::{OrderError, parse};
+pub use crate::tools::order::file::parse;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::execution::Execution;

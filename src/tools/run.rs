@@ -77,14 +77,14 @@ impl<W: Write> TracePrinter<W> {
     }
 
     /// Flushes the buffer.
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         if self.failed.is_none() {
             self.failed = self.out.flush().err();
         }
     }
 
     /// Flushes the buffer. Returns the first write error since the last call.
-    pub fn finish(&mut self) -> io::Result<()> {
+    pub(crate) fn finish(&mut self) -> io::Result<()> {
         match self.failed.take() {
             Some(error) => Err(error),
             None => self.out.flush(),

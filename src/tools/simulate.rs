@@ -1,7 +1,7 @@
 //! Searches simulated runs for violations on all cores, for `epaxos-tui sim`.
 
-pub mod kinds;
-pub mod merge;
+mod kinds;
+pub(crate) mod merge;
 mod report;
 
 use std::fmt::Write;
@@ -118,7 +118,7 @@ impl SimulationSearch {
     }
 
     /// Formats a report of this search as one JSON object, which [`merge`] can combine with others.
-    pub fn to_json(&self, report: &SearchReport) -> Value {
+    pub(crate) fn to_json(&self, report: &SearchReport) -> Value {
         let mut json = report.to_json();
         json["seeds"] = json!([[self.seeds.start, self.seeds.end]]);
         json["options"] = json!({

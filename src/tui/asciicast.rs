@@ -12,7 +12,7 @@ use crate::files::output::OutputStream;
 use crate::tui::canvas::Canvas;
 
 /// A recording of frames. It has its own canvas, so it contains no queries to the terminal.
-pub struct Asciicast {
+pub(crate) struct Asciicast {
     file: OutputStream,
     canvas: Canvas<FrameBytes>,
     bytes: FrameBytes,
@@ -35,14 +35,14 @@ impl Write for FrameBytes {
 
 impl Asciicast {
     /// Writes the header for a screen of this width and height.
-    pub fn new(mut file: OutputStream, size: (u16, u16)) -> io::Result<Self> {
+    pub(crate) fn new(mut file: OutputStream, size: (u16, u16)) -> io::Result<Self> {
         writeln!(file, "{}", json!({"version": 2, "width": size.0, "height": size.1}))?;
         let bytes = FrameBytes::default();
         Ok(Self { file, canvas: Canvas::new(bytes.clone(), size)?, bytes, size })
     }
 
     /// Adds the changes of a frame, at a time since the start.
-    pub fn record(&mut self, time: Duration, picture: Buffer) -> io::Result<()> {
+    pub(crate) fn record(&mut self, time: Duration, picture: Buffer) -> io::Result<()> {
         let Self { file, canvas, bytes, size } = self;
         let mut event = |code, data: &str| {
             file.write_all(format!("{}\n", json!([time.as_secs_f64(), code, data])).as_bytes())

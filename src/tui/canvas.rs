@@ -48,7 +48,7 @@ impl<W: Write> Canvas<W> {
     ///
     /// `Terminal::clear` is no alternative: it asks the terminal for the cursor position, and the
     /// monitor's input reader would take the answer.
-    pub fn resize(&mut self, (width, height): (u16, u16)) -> io::Result<()> {
+    pub(crate) fn resize(&mut self, (width, height): (u16, u16)) -> io::Result<()> {
         let size = Size { width, height };
         self.terminal.backend_mut().size = size;
         self.rows.clear();

@@ -14,7 +14,7 @@ type Tool = &'static [&'static str];
 
 /// Copies text with the first clipboard tool that works, and returns the tool's name. Blocks for up
 /// to 2 seconds per tool.
-pub fn copy_with_tool(text: &str) -> Option<&'static str> {
+pub(crate) fn copy_with_tool(text: &str) -> Option<&'static str> {
     let has = |name: &str| env::var_os(name).is_some_and(|value| !value.is_empty());
     tools(has, env::consts::OS, text).into_iter().find(|tool| run(tool, text)).map(|tool| tool[0])
 }
@@ -77,7 +77,7 @@ fn succeeds(child: &mut Child) -> bool {
 /// Returns the escape sequence that makes a terminal copy text to the clipboard, or `None` if the
 /// text is too long for a terminal. tmux and screen need no special form: they forward the sequence
 /// if their configuration allows it.
-pub fn osc52(text: &str) -> Option<String> {
+pub(crate) fn osc52(text: &str) -> Option<String> {
     let mut sequence = String::new();
     CopyToClipboard::to_clipboard_from(text).write_ansi(&mut sequence).ok()?;
     (sequence.len() <= OSC52_MAX).then_some(sequence)

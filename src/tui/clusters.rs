@@ -43,7 +43,7 @@ impl ClusterLink {
     }
 
     /// Disconnects from the cluster, which ends unless its host keeps it.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         let mut link = std::mem::replace(self, Self::closed(self.config.clone()));
         link.reports.close();
         // Many reports can be unread. Another thread frees them, so that the screen does not wait.

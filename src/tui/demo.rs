@@ -12,14 +12,14 @@ pub(super) struct SeparateDemo {
 }
 
 impl SeparateDemo {
-    pub fn new(behind: &App, link: ClusterLink) -> Self {
+    pub(crate) fn new(behind: &App, link: ClusterLink) -> Self {
         let mut demo = Self { app: behind.demo_beside(link.config.clone()), link };
         demo.update(ScreenEvent::Frame, behind);
         demo
     }
 
     /// Waits for the next reports of the demo's cluster. Without a demo, it waits forever.
-    pub async fn next(demo: Option<&mut Self>) -> ScreenEvent {
+    pub(crate) async fn next(demo: Option<&mut Self>) -> ScreenEvent {
         match demo {
             Some(demo) => ScreenEvent::Reports(demo.link.next().await),
             None => std::future::pending().await,
@@ -27,7 +27,7 @@ impl SeparateDemo {
     }
 
     /// Processes the time or reports, with the clock and the size of the monitor `behind` the demo.
-    pub fn update(&mut self, event: ScreenEvent, behind: &App) {
+    pub(crate) fn update(&mut self, event: ScreenEvent, behind: &App) {
         let area = behind.context.area;
         self.app.context.clock = behind.context.clock;
         let resize = ScreenEvent::Resize(area.width, area.height);

@@ -24,7 +24,7 @@ use epaxos_screens::theme::Theme;
 
 /// The result of a headless monitor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct HeadlessReport {
+pub(crate) struct HeadlessReport {
     /// The number of frames drawn.
     pub frames: u64,
     /// The number of reports that were unprocessed at the end.
@@ -39,7 +39,7 @@ pub struct HeadlessReport {
 /// Returns when the reports end or `ended` completes.
 ///
 /// Call it within a tokio runtime whose timers run on another thread.
-pub async fn watch(
+pub(crate) async fn watch(
     config: ClusterConfig,
     (width, height): (u16, u16),
     mut reports: UnboundedReceiver<Report>,

@@ -3,7 +3,7 @@
 //! crossterm's own event stream treats unknown reports of the terminal as typed text. Therefore
 //! this module reads the bytes itself, and [`parser::Parser`] splits them.
 
-pub mod parser;
+pub(crate) mod parser;
 
 use std::collections::VecDeque;
 use std::future::pending;
@@ -22,7 +22,7 @@ use crate::tui::terminal;
 
 /// The stream of inputs from the terminal.
 #[derive(Debug)]
-pub struct Inputs {
+pub(crate) struct Inputs {
     /// Tokio reports when the terminal is readable, as for a pipe. Only [`read`] reads it.
     terminal: Receiver,
     resized: Signal,
@@ -34,7 +34,7 @@ pub struct Inputs {
 
 impl Inputs {
     /// Starts to receive input. Call it within a tokio runtime.
-    pub fn new() -> io::Result<Self> {
+    pub(crate) fn new() -> io::Result<Self> {
         Ok(Self {
             terminal: Receiver::from_owned_fd_unchecked(io::stdin().as_fd().try_clone_to_owned()?)?,
             resized: signal(SignalKind::window_change())?,
@@ -46,7 +46,7 @@ impl Inputs {
 
     /// Waits for the next input. Returns `None` if the terminal has closed. Dropping the future
     /// loses no input.
-    pub async fn next(&mut self) -> io::Result<Option<TerminalInput>> {
+    pub(crate) async fn next(&mut self) -> io::Result<Option<TerminalInput>> {
         loop {
             if let Some(input) = self.ready.pop_front() {
                 return Ok(Some(input));

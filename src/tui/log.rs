@@ -20,7 +20,7 @@ pub(super) use turning_points::log_turning_points;
 
 /// Returns a layer for `tracing` that collects the entries of the log screen: those of this program
 /// from level DEBUG, and those of its libraries from level INFO.
-pub fn log_layer<S>() -> impl Layer<S>
+pub(crate) fn log_layer<S>() -> impl Layer<S>
 where
     S: tracing::Subscriber + for<'a> LookupSpan<'a>,
 {

@@ -17,11 +17,11 @@
 #![expect(clippy::disallowed_methods, reason = "the screen shows rates and elapsed time")]
 
 pub mod canvas;
-pub mod clipboard;
-pub mod headless;
-pub mod input;
+mod clipboard;
+pub(crate) mod headless;
+pub(crate) mod input;
 pub mod state_folder;
-pub mod terminal;
+pub(crate) mod terminal;
 
 pub mod clusters;
 pub(crate) mod environment;
@@ -64,8 +64,10 @@ use epaxos_screens::picture;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::theme::Theme;
 
-pub use crate::tui::log::{log_layer, log_pane};
-pub use crate::tui::options::{MonitorOptions, Opening, RerunFn};
+pub(crate) use crate::tui::log::log_layer;
+pub use crate::tui::log::log_pane;
+pub use crate::tui::options::MonitorOptions;
+pub(crate) use crate::tui::options::{Opening, RerunFn};
 
 /// Runs the monitor on a link until the user quits, and restores the terminal in every case. `setup` prepares the
 /// first screen. With a `host`, the user can start further clusters.

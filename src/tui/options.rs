@@ -59,7 +59,7 @@ pub enum Opening {
 }
 
 /// Repeats a run on a new gRPC cluster, and returns the result as a sentence.
-pub type RerunFn = fn(&RunTree) -> Result<String, String>;
+pub(crate) type RerunFn = fn(&RunTree) -> Result<String, String>;
 
 impl Default for MonitorOptions {
     fn default() -> Self {

@@ -19,7 +19,7 @@ pub(super) struct Pacing {
 }
 
 impl Pacing {
-    pub fn new(now: Instant) -> Self {
+    pub(crate) fn new(now: Instant) -> Self {
         Self {
             frame_at: now,
             reports_at: now,
@@ -30,22 +30,22 @@ impl Pacing {
         }
     }
 
-    pub fn on_input(&mut self, now: Instant) {
+    pub(crate) fn on_input(&mut self, now: Instant) {
         self.frame_at = self.frame_at.min(now + FRAME);
         (self.reports_at, self.last_input) = (now, now);
     }
 
     /// Adapts the rate to the picture. Only movement needs many frames, and a slow machine affords fewer.
-    pub fn adapt(&mut self, is_moving: bool, drawing_time: Duration) {
+    pub(crate) fn adapt(&mut self, is_moving: bool, drawing_time: Duration) {
         self.usual =
             if is_moving { (drawing_time * REST).clamp(MOVEMENT, BUSY_FRAME) } else { BUSY_FRAME };
     }
 
-    pub fn on_frame(&mut self, now: Instant) {
+    pub(crate) fn on_frame(&mut self, now: Instant) {
         self.frame_at = now + self.interval(now);
     }
 
-    pub fn on_reports(&mut self, now: Instant, reports: usize) {
+    pub(crate) fn on_reports(&mut self, now: Instant, reports: usize) {
         let (since, count) = self.counted;
         self.counted = if now - since < SECOND { (since, count + reports) } else { (now, reports) };
         if self.counted.1 >= BUSY_REPORTS {

@@ -43,7 +43,7 @@ pub(crate) enum RunKind {
 
 impl RunKind {
     /// Returns the kind of a saved run.
-    pub fn of(file: &Path) -> Self {
+    pub(crate) fn of(file: &Path) -> Self {
         let is_piped = file.to_string_lossy().ends_with(Self::Piped.name_ending());
         if is_piped { Self::Piped } else { Self::Typed }
     }

@@ -17,7 +17,7 @@ use crate::tui::terminal;
 
 /// A signal of job control.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum JobSignal {
+pub(crate) enum JobSignal {
     /// `SIGTSTP`: the process must restore the terminal and stop.
     Stop,
     /// `SIGCONT` after a stop without `SIGTSTP`.
@@ -26,14 +26,14 @@ pub enum JobSignal {
 
 /// Receives the signals of job control.
 #[derive(Debug)]
-pub struct Signals {
+pub(crate) struct Signals {
     stop: Signal,
     resume: Signal,
 }
 
 impl Signals {
     /// Installs the signal handlers.
-    pub fn new() -> io::Result<Self> {
+    pub(crate) fn new() -> io::Result<Self> {
         Ok(Self {
             stop: signal(SignalKind::from_raw(ProcessSignal::TSTP.as_raw()))?,
             resume: signal(SignalKind::from_raw(ProcessSignal::CONT.as_raw()))?,
@@ -41,7 +41,7 @@ impl Signals {
     }
 
     /// Waits for the next signal.
-    pub async fn next(&mut self) -> JobSignal {
+    pub(crate) async fn next(&mut self) -> JobSignal {
         // The streams end only when the runtime shuts down.
         tokio::select! {
             biased;
@@ -52,7 +52,7 @@ impl Signals {
     }
 
     /// Stops the process, and returns after `SIGCONT`.
-    pub async fn stop(&mut self) {
+    pub(crate) async fn stop(&mut self) {
         // If the shell took the terminal before the monitor had restored it, the system has stopped
         // the monitor there, and `fg` is already over. Nothing would end a second stop.
         if tokio::time::timeout(SIGNAL_DELAY, self.resume.recv()).await.is_ok() {
@@ -68,7 +68,7 @@ impl Signals {
 
 /// Restores the terminal, and stops every process of the job. [`JobSignal::Continue`] follows when the
 /// job continues. The error is a sentence for the user.
-pub fn stop_job() -> Result<(), String> {
+pub(crate) fn stop_job() -> Result<(), String> {
     // A shell with job control gives each job a group of its own, apart from that of the session.
     if getsid(None).is_ok_and(|session| session == getpgrp()) {
         return Err("cannot suspend: no shell could continue the monitor".to_owned());

@@ -27,7 +27,7 @@ use epaxos_screens::render::render;
 
 /// The terminal under control of the monitor. Dropping it restores the terminal.
 #[derive(Debug)]
-pub struct TerminalScreen {
+pub(crate) struct TerminalScreen {
     canvas: Canvas<Blocking<Stdout>>,
     size: (u16, u16),
     mouse: bool,
@@ -46,7 +46,7 @@ static HOOK: Once = Once::new();
 
 impl TerminalScreen {
     /// Takes over the terminal.
-    pub fn enter(mouse: bool) -> io::Result<Self> {
+    pub(crate) fn enter(mouse: bool) -> io::Result<Self> {
         HOOK.call_once(restore_on_panic);
         // The choice of the theme already respects NO_COLOR. Without this call, crossterm would
         // remove the colours even of a theme that the user chose explicitly.
@@ -70,17 +70,18 @@ impl TerminalScreen {
     }
 
     /// Restores the terminal until [`TerminalScreen::resume`].
-    pub fn release(&mut self) {
+    #[expect(clippy::unused_self, reason = "only the owner of the terminal may write to it")]
+    pub(crate) fn release(&mut self) {
         restore();
     }
 
     /// Takes over the terminal again, when the process continues after a suspension with Ctrl-Z.
-    pub fn resume(&mut self) -> io::Result<()> {
+    pub(crate) fn resume(&mut self) -> io::Result<()> {
         self.take_over()
     }
 
     /// Sets whether the terminal sends mouse events to the monitor.
-    pub fn capture_mouse(&mut self, capture: bool) -> io::Result<()> {
+    pub(crate) fn capture_mouse(&mut self, capture: bool) -> io::Result<()> {
         self.mouse = capture;
         if capture {
             execute!(streams::stdout(), EnableMouseCapture)
@@ -93,7 +94,7 @@ impl TerminalScreen {
     /// the Esc key as a unique sequence, and adds the corresponding key of an English keyboard to
     /// each key of another script. Queries the terminal again, so that the answer tells whether the
     /// protocol is on.
-    pub fn distinguish_keys(&mut self) -> io::Result<()> {
+    pub(crate) fn distinguish_keys(&mut self) -> io::Result<()> {
         let flags = KeyboardEnhancementFlags::DISAMBIGUATE_ESCAPE_CODES
             | KeyboardEnhancementFlags::REPORT_ALTERNATE_KEYS;
         // If an earlier request had no effect, another one would not help.
@@ -108,38 +109,39 @@ impl TerminalScreen {
     }
 
     /// Queries the background colour of the terminal.
-    pub fn query_background(&mut self) -> io::Result<()> {
+    pub(crate) fn query_background(&mut self) -> io::Result<()> {
         // rxvt-unicode ends its answer like the query, and handles only BEL as the terminator
         // correctly.
         self.send("\x1b]11;?\x07")
     }
 
     /// Sends an escape sequence that does not draw.
-    pub fn send(&mut self, sequence: &str) -> io::Result<()> {
+    #[expect(clippy::unused_self, reason = "only the owner of the terminal may write to it")]
+    pub(crate) fn send(&mut self, sequence: &str) -> io::Result<()> {
         let mut stdout = streams::stdout();
         stdout.write_all(sequence.as_bytes())?;
         stdout.flush()
     }
 
     /// Makes the next frame draw every cell.
-    pub fn invalidate(&mut self) {
+    pub(crate) fn invalidate(&mut self) {
         self.invalid = true;
     }
 
     /// Returns the number of columns and rows.
-    pub fn size(&self) -> (u16, u16) {
+    pub(crate) fn size(&self) -> (u16, u16) {
         self.size
     }
 
     /// Sets the size that the terminal reports. The terminal can lose its content even if the size
     /// stays the same.
-    pub fn resize(&mut self, width: u16, height: u16) {
+    pub(crate) fn resize(&mut self, width: u16, height: u16) {
         self.size = (width, height);
         self.invalidate();
     }
 
     /// Draws one frame. The terminal shows it as a whole. Draws nothing on a restored terminal.
-    pub fn draw(&mut self, app: &App) -> io::Result<()> {
+    pub(crate) fn draw(&mut self, app: &App) -> io::Result<()> {
         if OWNER.lock().unwrap_or_else(PoisonError::into_inner).is_none() {
             return Ok(());
         }
@@ -152,14 +154,14 @@ impl TerminalScreen {
 
 /// Returns the number of columns and rows of the terminal. Returns `None` if the size is unknown:
 /// some terminals have no size in the first moments, and those on a serial line never have one.
-pub fn size() -> io::Result<Option<(u16, u16)>> {
+pub(crate) fn size() -> io::Result<Option<(u16, u16)>> {
     let (width, height) = ratatui::crossterm::terminal::size()?;
     Ok((width > 0 && height > 0).then_some((width, height)))
 }
 
 /// Returns the size to use for a terminal of unknown size: `COLUMNS` and `LINES` from the
 /// environment, or 80 by 24.
-pub fn default_size() -> (u16, u16) {
+fn default_size() -> (u16, u16) {
     let read = |name| env::var(name).ok()?.parse().ok().filter(|count| *count > 0);
     (read("COLUMNS").unwrap_or(80), read("LINES").unwrap_or(24))
 }
@@ -172,7 +174,7 @@ impl Drop for TerminalScreen {
 
 /// Restores the terminal if the monitor has taken it over. Ignores errors, because the terminal can
 /// be closed already.
-pub fn restore() {
+pub(crate) fn restore() {
     let owner = OWNER.lock().unwrap_or_else(PoisonError::into_inner).take();
     if owner.is_none() {
         return;

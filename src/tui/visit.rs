@@ -25,7 +25,7 @@ pub(crate) struct Visit {
 
 impl Visit {
     /// Returns the visit, and an app that knows the user's history, progress and wins.
-    pub fn begin(options: &mut MonitorOptions, config: ClusterConfig) -> (Self, App) {
+    pub(crate) fn begin(options: &mut MonitorOptions, config: ClusterConfig) -> (Self, App) {
         let folder = options.state.clone();
         // The end reports a file that cannot be read.
         let start = folder.as_ref().and_then(|folder| folder.load().ok()).unwrap_or_default();
@@ -58,13 +58,13 @@ impl Visit {
     }
 
     /// Returns the wins that all monitors have stored so far.
-    pub fn stored_wins(&self) -> Result<Wins, String> {
+    pub(crate) fn stored_wins(&self) -> Result<Wins, String> {
         let stored = self.folder.as_ref().map(StateFolder::wins).transpose();
         stored.map(Option::unwrap_or_default).map_err(|error| format!("{error:#}"))
     }
 
     /// Stores new wins, and returns them with those of other monitors.
-    pub fn save_wins(&self, new: Wins) -> anyhow::Result<Wins> {
+    pub(crate) fn save_wins(&self, new: Wins) -> anyhow::Result<Wins> {
         match &self.folder {
             Some(folder) => folder.save_wins(new),
             None => Ok(new),
@@ -72,7 +72,7 @@ impl Visit {
     }
 
     /// Saves a run that a new cluster replaces. Returns what the user must know about it.
-    pub fn save_replaced_run(&self, app: &App) -> Option<String> {
+    pub(crate) fn save_replaced_run(&self, app: &App) -> Option<String> {
         Some(match (self.folder.as_ref()?.save_run_of(app, self.run_kind), saved_part(app)) {
             (Ok(false), _) => return None,
             (Ok(true), None) => {
@@ -84,7 +84,11 @@ impl Visit {
     }
 
     /// Saves the run and the user's place. Returns a sentence about the run, if it was one to save.
-    pub fn end(self, app: &mut App, chosen: Option<Theme>) -> anyhow::Result<Option<String>> {
+    pub(crate) fn end(
+        self,
+        app: &mut App,
+        chosen: Option<Theme>,
+    ) -> anyhow::Result<Option<String>> {
         app.leave_lessons();
         let Some(folder) = self.folder else { return Ok(None) };
         folder.save(self.run_kind, app, &self.start, chosen)?;

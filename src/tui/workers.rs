@@ -59,13 +59,13 @@ pub(super) struct Workers {
 }
 
 impl Workers {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let (sender, receiver) = mpsc::unbounded_channel();
         Self { sender, receiver }
     }
 
     /// Waits for the next result.
-    pub async fn next(&mut self) -> WorkerResult {
+    pub(crate) async fn next(&mut self) -> WorkerResult {
         match self.receiver.recv().await {
             Some(result) => result,
             None => std::future::pending().await,
@@ -85,17 +85,21 @@ impl Workers {
     }
 
     /// Copies text to the clipboard.
-    pub fn copy(&self, text: String) {
+    pub(crate) fn copy(&self, text: String) {
         self.start(move || copy(&text));
     }
 
     /// Writes the text of an export to its file.
-    pub fn export(&self, target: Export, job: Box<dyn FnOnce() -> Result<String, String> + Send>) {
+    pub(crate) fn export(
+        &self,
+        target: Export,
+        job: Box<dyn FnOnce() -> Result<String, String> + Send>,
+    ) {
         self.start(move || WorkerResult::new(job().and_then(|text| write_export(&target, &text))));
     }
 
     /// Copies the main branch of a run as a token, and shows the token.
-    pub fn copy_token(&self, run: RunTree) {
+    pub(crate) fn copy_token(&self, run: RunTree) {
         self.start(move || match token(&run, BranchId::MAIN) {
             // A terminal can ignore the request to copy without a response. The user can then copy
             // the token from the window.
@@ -107,7 +111,7 @@ impl Workers {
     }
 
     /// Searches for a schedule, and regularly reports the progress.
-    pub fn search(&self, mut search: ScheduleSearch, cancelled: Arc<AtomicBool>) {
+    pub(crate) fn search(&self, mut search: ScheduleSearch, cancelled: Arc<AtomicBool>) {
         let results = self.sender.clone();
         self.start(move || {
             let mut last_report = Instant::now();
@@ -148,12 +152,12 @@ impl Workers {
     }
 
     /// Repeats a run on a new cluster.
-    pub fn rerun(&self, rerun: RerunFn, run: RunTree) {
+    pub(crate) fn rerun(&self, rerun: RerunFn, run: RunTree) {
         self.start(move || WorkerResult::new(rerun(&run)));
     }
 
     /// Saves a picture of the screen.
-    pub fn save(&self, target: Save, screen: Buffer, theme: Theme) {
+    pub(crate) fn save(&self, target: Save, screen: Buffer, theme: Theme) {
         self.start(move || WorkerResult::new(save(&target, &screen, theme)));
     }
 }

@@ -22,52 +22,35 @@
 //! // A run with random commands and faults, which its seed determines.
 //! assert!(check_random_run(&Plan::from_seed(7, Some(3))).finding.is_none());
 //! ```
+//!
+//! The names in this introduction keep working in later releases. The rest may change.
 
-// The documentation shows only what a user needs. The other public items serve the packages of this project,
-// and those of a release keep working.
-//
-// The modules in reading order:
-//
-// * The observer: `observe` builds the view of a cluster from its events.
-// * The simulated cluster: `sim`.
-// * Analysis: `check` verifies the properties of a run, `explain` answers "why" questions, and
-//   `export` converts a run for other programs.
-// * Control: `control` is the interface of any cluster, and `script` the command language for
-//   it. `timeline` records and replays runs, and creates branches. `lesson` plays lessons, and
-//   `challenge` judges the moves of a learner.
+#![warn(unreachable_pub)]
 
-#[cfg_attr(doc, doc(hidden))]
-pub mod challenge;
-#[cfg_attr(doc, doc(hidden))]
-pub mod check;
-#[cfg_attr(doc, doc(hidden))]
-pub mod control;
-#[cfg_attr(doc, doc(hidden))]
-pub mod explain;
-#[cfg_attr(doc, doc(hidden))]
-pub mod export;
-#[cfg_attr(doc, doc(hidden))]
-pub mod lesson;
-#[cfg_attr(doc, doc(hidden))]
+// A cluster: `sim` simulates one, and `observe` builds the view of any from its events.
 pub mod observe;
-#[cfg_attr(doc, doc(hidden))]
-pub mod script;
-#[cfg_attr(doc, doc(hidden))]
 pub mod sim;
-#[cfg_attr(doc, doc(hidden))]
+
+// Analysis: `check` verifies the properties of a run, `explain` answers "why" questions, and `export` converts a run
+// for other programs.
+pub mod check;
+pub mod explain;
+pub mod export;
+
+// Control: `control` is the interface of any cluster, and `script` the command language for it. `timeline` records and
+// replays runs, and creates branches.
+pub mod control;
+pub mod script;
 pub mod timeline;
 
-#[doc(inline)]
+// Teaching: `lesson` plays lessons, and `challenge` judges the moves of a learner.
+pub mod challenge;
+pub mod lesson;
+
 pub use self::check::{Checker, Property, Violation};
-#[doc(inline)]
 pub use self::control::cluster::Cluster;
-#[doc(inline)]
 pub use self::observe::{cluster_event::ClusterConfig, view::View};
-#[doc(inline)]
 pub use self::script::{file::Script, grammar::ScriptCommand, session::Session};
-#[doc(inline)]
 pub use self::sim::cluster::SimulatedCluster;
-#[doc(inline)]
 pub use self::sim::plan::Plan;
-#[doc(inline)]
 pub use self::sim::simulation::{Finding, SimulationRun, check_random_run};

@@ -3,6 +3,8 @@
 //! Serde generates megabytes of code for the state of a replica, in each package that encodes one. This package
 //! generates it once, behind [`Encoded`], and the build profiles spend little time on optimizing it.
 
+#![warn(unreachable_pub)]
+
 use std::marker::PhantomData;
 
 use serde::Serialize;

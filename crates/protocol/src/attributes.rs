@@ -117,7 +117,7 @@ impl Dependencies {
     }
 
     /// Returns the entries of the [vector form](Dependencies::vector).
-    pub fn last_slots(&self, count: usize) -> impl Iterator<Item = i64> {
+    fn last_slots(&self, count: usize) -> impl Iterator<Item = i64> {
         self.prefix[..count].iter().map(|prefix| i64::try_from(*prefix).map_or(i64::MAX, |p| p - 1))
     }
 

@@ -18,7 +18,7 @@ use crate::id::ReplicaId;
 
 pub use self::key::{ANSWER_BYTES_MAX, Key, SCANS, Value};
 pub use self::listing::{Listing, PAGE_KEYS_MAX, Page};
-pub use self::notation::{NotAnOperation, text};
+pub use self::notation::text;
 pub use self::operation::{
     Condition, InvalidTransaction, Operation, Outcome, StateMachine, Sweep, TRANSACTION_PARTS_MAX,
     Transaction, TransactionResult,
@@ -209,12 +209,12 @@ impl Payload {
     }
 
     /// Returns the number of commands that memory limits count: 1 for a no-op.
-    pub fn weight(&self) -> u64 {
+    pub(crate) fn weight(&self) -> u64 {
         self.commands().len().max(1) as u64
     }
 
     /// Returns the bytes of all keys and values. Reads every operation; an instance stores the sum.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.operations().map(|operation| operation.size() as u64).sum()
     }
 

@@ -24,7 +24,7 @@ pub struct Component {
 impl Component {
     /// Creates the component of `members`, in execution order, for the event of the member at
     /// `position`.
-    pub fn new(members: Arc<[InstanceId]>, position: usize) -> Self {
+    pub(crate) fn new(members: Arc<[InstanceId]>, position: usize) -> Self {
         debug_assert!(position < members.len(), "the position is that of a member");
         Self { members, position }
     }
@@ -59,7 +59,7 @@ pub fn neighbours(position: usize, size: usize) -> Range<usize> {
 }
 
 /// The maximum number of members that the debug output lists for one event.
-pub const NEIGHBOURS: usize = 8;
+const NEIGHBOURS: usize = 8;
 
 impl Deref for Component {
     type Target = [InstanceId];

@@ -166,7 +166,7 @@ impl Components {
     }
 
     /// Returns the instance that is executed last.
-    pub fn last(&self) -> Option<InstanceId> {
+    pub(crate) fn last(&self) -> Option<InstanceId> {
         self.members.last().copied()
     }
 
@@ -206,7 +206,7 @@ impl Execution {
     /// Has the effect of [`Execution::commit`] and [`Execution::advance`]. Without conflicts and losses,
     /// the instance never enters the graph.
     #[inline]
-    pub fn commit_and_advance(
+    pub(crate) fn commit_and_advance(
         &mut self,
         instance: InstanceId,
         attributes: &Attributes,
@@ -270,7 +270,7 @@ impl Execution {
 
     /// Returns the uncommitted instance that `instance` waits for, as of the last pass. `None` if
     /// `instance` is executed or not committed.
-    pub fn blocker(&self, instance: InstanceId) -> Option<InstanceId> {
+    pub(crate) fn blocker(&self, instance: InstanceId) -> Option<InstanceId> {
         let Some(Cell::Pending(Pending { vertex, .. })) = self.graph.cell(instance) else {
             return None;
         };
@@ -278,7 +278,7 @@ impl Execution {
     }
 
     /// Returns every uncommitted instance that a committed instance waits for, in order.
-    pub fn blockers(&self) -> impl Iterator<Item = InstanceId> {
+    pub(crate) fn blockers(&self) -> impl Iterator<Item = InstanceId> {
         self.graph.blockers()
     }
 
@@ -288,28 +288,28 @@ impl Execution {
     }
 
     /// Whether the instance is executed.
-    pub fn is_executed(&self, instance: InstanceId) -> bool {
+    pub(crate) fn is_executed(&self, instance: InstanceId) -> bool {
         self.graph.cell(instance) == Some(Cell::Executed)
     }
 
     /// Returns the length of the executed prefix of a row: the number of slots, from 0, that are
     /// executed without a gap.
-    pub fn executed(&self, row: ReplicaId) -> u64 {
+    pub(crate) fn executed(&self, row: ReplicaId) -> u64 {
         self.graph.executed(row)
     }
 
     /// Returns the length of the committed prefix of a row.
-    pub fn committed(&self, row: ReplicaId) -> u64 {
+    pub(crate) fn committed(&self, row: ReplicaId) -> u64 {
         self.graph.committed(row)
     }
 
     /// Marks the first `count` instances of a row as executed. The row must be empty.
-    pub fn restore_prefix(&mut self, row: ReplicaId, count: u64) {
+    pub(crate) fn restore_prefix(&mut self, row: ReplicaId, count: u64) {
         self.graph.restore_prefix(row, count);
     }
 
     /// Marks an instance as executed that was executed before a crash.
-    pub fn restore(&mut self, instance: InstanceId) {
+    pub(crate) fn restore(&mut self, instance: InstanceId) {
         self.graph.restore(instance);
         self.graph.free(instance.replica, &mut self.candidates);
     }
@@ -358,7 +358,7 @@ impl Execution {
     }
 
     /// Forgets a key. All its instances must be executed.
-    pub fn forget(&mut self, key: KeyId) {
+    pub(crate) fn forget(&mut self, key: KeyId) {
         self.graph.forget(key);
     }
 

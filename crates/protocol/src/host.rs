@@ -231,8 +231,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
 
     /// Returns the replica in a simulation: with events, and without a journal.
     #[must_use]
-    #[doc(hidden)]
-    pub fn simulated(mut self) -> Self {
+    pub(crate) fn simulated(mut self) -> Self {
         self.options.journaled = false;
         for replica in self.replicas_mut() {
             replica.stop_journal();
@@ -244,8 +243,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     /// Returns the replica with the rules and the thresholds of `other`. The encoding of a replica
     /// contains neither.
     #[must_use]
-    #[doc(hidden)]
-    pub fn with_rules_of(mut self, other: &Self) -> Self {
+    pub(crate) fn with_rules_of(mut self, other: &Self) -> Self {
         let Options { rules, thresholds, .. } = other.options;
         (self.options.rules, self.options.thresholds) = (rules, thresholds);
         for replica in self.replicas_mut() {
@@ -367,8 +365,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
 
     /// Returns the last entry of the journal. Call this when the process ends in order, after the last
     /// output has left. The replica then need not recover reserved slots when it restarts.
-    #[doc(hidden)]
-    pub fn take_last_journal_entry(&mut self) -> JournalEntry {
+    pub(crate) fn take_last_journal_entry(&mut self) -> JournalEntry {
         let entry = self.take_journal_entry();
         JournalEntry { progress: Some(LogProgress::at_end(self.durable())), ..entry }
     }
@@ -379,7 +376,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Passes a message of any epoch to the replica. Panics if the replica is down.
-    pub fn receive(&mut self, now: Time, envelope: Envelope, out: &mut Vec<Output>) {
+    pub(crate) fn receive(&mut self, now: Time, envelope: Envelope, out: &mut Vec<Output>) {
         let Envelope { id, message, epoch, .. } = envelope;
         self.drive(|up| up.step(now, epoch, Input::Receive { from: id.sender, message }, out));
     }
@@ -490,7 +487,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Begins a change that [`ChangeRequest::admit`] has accepted. Panics if the replica is down.
-    pub fn change(&mut self, now: Time, request: &ChangeRequest, out: &mut Vec<Output>) {
+    pub(crate) fn change(&mut self, now: Time, request: &ChangeRequest, out: &mut Vec<Output>) {
         self.drive(|up| up.request(now, request, out));
     }
 

@@ -85,7 +85,7 @@ impl ConflictIndex {
 
     /// Returns whether the index contains a write of `key` by `instance` or by a later one of its
     /// row.
-    pub fn has_write(&self, instance: InstanceId, key: KeyId) -> bool {
+    pub(crate) fn has_write(&self, instance: InstanceId, key: KeyId) -> bool {
         let last = self.writes.rows(key).get(instance.replica.index());
         last.is_some_and(|last| last.prefix > instance.slot)
     }
@@ -125,7 +125,7 @@ impl ConflictIndex {
     }
 
     /// Removes a key if `truncated` contains all its recorded instances. Returns whether it did.
-    pub fn forget(&mut self, key: KeyId, truncated: &Dependencies) -> bool {
+    pub(crate) fn forget(&mut self, key: KeyId, truncated: &Dependencies) -> bool {
         let is_truncated = |(row, last): (usize, &LastAccess)| {
             last.prefix <= truncated.prefix(ReplicaId::from_index(row))
         };

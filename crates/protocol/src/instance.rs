@@ -151,7 +151,7 @@ impl Instance {
     }
 
     /// Records the leader's proposal, and the attributes with which this replica answers it.
-    pub fn pre_accept(&mut self, proposal: Proposal, attributes: Attributes) {
+    pub(crate) fn pre_accept(&mut self, proposal: Proposal, attributes: Attributes) {
         assert_eq!(self.phase, Phase::Initial, "only an unknown instance is pre-accepted");
         assert!(self.ballot.is_initial(), "a replica that joined a recovery does not pre-accept");
         self.set_payload(proposal.payload.clone());
@@ -161,7 +161,7 @@ impl Instance {
     }
 
     /// Promises to act on no ballot below `ballot`.
-    pub fn join(&mut self, ballot: Ballot) {
+    pub(crate) fn join(&mut self, ballot: Ballot) {
         assert!(!self.phase.is_committed(), "no promise follows a decision");
         assert!(ballot >= self.ballot, "a replica joins no lower ballot");
         self.ballot = ballot;
@@ -172,14 +172,14 @@ impl Instance {
     ///
     /// Allowed only before a vote: a late Validate must not replace the value that the replica
     /// voted for.
-    pub fn validate(&mut self, proposal: Proposal) {
+    pub(crate) fn validate(&mut self, proposal: Proposal) {
         assert!(self.phase <= Phase::PreAccepted, "no validation follows a vote");
         self.set_payload(proposal.payload.clone());
         self.initial = Some(proposal);
     }
 
     /// Votes for a value in `ballot`.
-    pub fn accept(&mut self, ballot: Ballot, payload: Payload, attributes: Attributes) {
+    pub(crate) fn accept(&mut self, ballot: Ballot, payload: Payload, attributes: Attributes) {
         assert!(!self.phase.is_committed(), "no vote follows a decision");
         assert!(ballot >= self.ballot, "no vote below the joined ballot");
         self.ballot = ballot;
@@ -190,7 +190,7 @@ impl Instance {
     }
 
     /// Records the decision, whatever ballot the replica has joined.
-    pub fn commit(&mut self, payload: Payload, attributes: Attributes, path: Path) {
+    pub(crate) fn commit(&mut self, payload: Payload, attributes: Attributes, path: Path) {
         assert!(!self.phase.is_committed(), "an instance is decided once");
         self.set_payload(payload);
         self.attributes = attributes;
@@ -212,12 +212,12 @@ impl Instance {
     }
 
     /// Returns the number of commands that memory limits count; see [`Payload::weight`].
-    pub fn weight(&self) -> u64 {
+    pub(crate) fn weight(&self) -> u64 {
         self.payload.as_ref().map_or(1, Payload::weight)
     }
 
     /// Records that the commands have been applied to the store.
-    pub fn execute(&mut self) {
+    pub(crate) fn execute(&mut self) {
         assert_eq!(self.phase, Phase::Committed, "an instance is executed once, after its commit");
         self.phase = Phase::Executed;
     }

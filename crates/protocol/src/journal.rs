@@ -85,7 +85,7 @@ pub struct ChangedInstance {
 
 impl JournalEntry {
     /// Returns whether nothing has changed.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }
@@ -120,7 +120,7 @@ impl LogProgress {
     }
 
     /// Returns the progress of a durable state that reserves the next `slots` slots.
-    pub fn reserving(durable: &Durable, slots: u64) -> Self {
+    pub(crate) fn reserving(durable: &Durable, slots: u64) -> Self {
         let Durable {
             instances: _,
             next_slot,
@@ -145,7 +145,7 @@ impl LogProgress {
     }
 
     /// Returns the progress of a replica that will lead no more commands before it restarts.
-    pub fn at_end(durable: &Durable) -> Self {
+    pub(crate) fn at_end(durable: &Durable) -> Self {
         Self::reserving(durable, 0)
     }
 
@@ -180,7 +180,7 @@ impl LogProgress {
     }
 
     /// Returns whether this is the progress of `durable`.
-    pub fn is_of(&self, durable: &Durable) -> bool {
+    pub(crate) fn is_of(&self, durable: &Durable) -> bool {
         self.next_slot == durable.next_slot
             && self.truncated == durable.truncated
             && self.fence == durable.fence

@@ -10,9 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Key, Operation, Payload, SCANS};
 
-pub use self::by_key::ByKey;
+pub(crate) use self::by_key::ByKey;
 pub(crate) use self::large_map::LargeKeyMap;
-pub use self::map::{KeyMap, KeyText};
+pub use self::map::KeyMap;
+pub(crate) use self::map::KeyText;
 
 /// The id of a key: a number from 1, so that an `Option<KeyId>` takes no more memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -20,7 +21,7 @@ pub struct KeyId(NonZeroU32);
 
 impl KeyId {
     /// Returns the index of the key in a table of all keys.
-    pub fn index(self) -> usize {
+    pub(crate) fn index(self) -> usize {
         self.0.get() as usize - 1
     }
 
@@ -78,7 +79,7 @@ impl KeyAccesses {
     }
 
     /// Returns whether the instance writes a key.
-    pub fn has_write(&self) -> bool {
+    pub(crate) fn has_write(&self) -> bool {
         self.as_slice().iter().any(|access| access.write)
     }
 }
@@ -184,12 +185,12 @@ impl Keys {
     /// Returns whether the number of keys exceeds `growth` times the number that the last call of
     /// [`Keys::free_unused`] left, plus `spare`. That function checks every key. With a growth of 2, at
     /// least half of the keys are new, so the calls add only a constant cost to each new key.
-    pub fn has_grown(&self, growth: u64, spare: u64) -> bool {
+    pub(crate) fn has_grown(&self, growth: u64, spare: u64) -> bool {
         self.len() as u64 > spare.saturating_add(growth * self.len_after_free as u64)
     }
 
     /// Frees the ids of all keys for which `is_used` returns `false`. Returns these ids in order.
-    pub fn free_unused(&mut self, mut is_used: impl FnMut(KeyId) -> bool) -> &[KeyId] {
+    pub(crate) fn free_unused(&mut self, mut is_used: impl FnMut(KeyId) -> bool) -> &[KeyId] {
         let first = self.free.len();
         self.ids.retain(|id| {
             let used = is_used(*id);
@@ -205,17 +206,12 @@ impl Keys {
     }
 
     /// Returns the number of keys with an id.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.ids.len()
     }
 
-    /// Returns whether no key has an id.
-    pub fn is_empty(&self) -> bool {
-        self.ids.is_empty()
-    }
-
     /// Returns the id of a key, if it has one.
-    pub fn get(&self, key: &Key) -> Option<KeyId> {
+    pub(crate) fn get(&self, key: &Key) -> Option<KeyId> {
         self.ids.get(key).copied()
     }
 
@@ -225,7 +221,7 @@ impl Keys {
     }
 
     /// Returns the keys that a payload names, without those that have no id.
-    pub fn known_accesses(&self, payload: &Payload) -> KeyAccesses {
+    pub(crate) fn known_accesses(&self, payload: &Payload) -> KeyAccesses {
         let access = |(key, write)| Some(KeyAccess { key: self.get(key)?, write });
         let accesses: Vec<_> =
             payload.operations().flat_map(Operation::tracked_accesses).filter_map(access).collect();

@@ -54,110 +54,74 @@
 //!
 //! The [`introduction`] explains the protocol, [`node`] the loop of a program, and [`host`] the rules that it
 //! must follow.
+//!
+//! The names in this introduction keep working in later releases. The rest may change.
 
-// The documentation shows only what a user needs. The other public items serve the packages of this project,
-// and those of a release keep working.
-//
-// The modules in reading order:
-//
-// 1. The `introduction` explains the protocol.
-// 2. The terms: `id`, `command`, `attributes`, `instance`, `quorum`.
-// 3. The protocol: `message`, `rules`, `index`, `durable`, and `replica`, which has its own
-//    reading order.
-// 4. The order of execution: `execution`, `component`. The store: `kv`.
-// 5. Around a replica: `host`, `node`, `journal`, `step`, `event`, `time`. Changes of the members:
-//    `epoch`, `feasibility`, `membership`.
-// 6. Limits and copies of the state: `retention`, `thresholds`, `round_trips`, `snapshot`,
-//    `stored_writes`, `image`, `excerpt`, `validity`.
-// 7. Data structures and functions: `keys`, `space`, `log_size`, `fnv`, `rng`.
+#![warn(unreachable_pub)]
 
-#[cfg_attr(doc, doc(hidden))]
-pub mod attributes;
-#[cfg_attr(doc, doc(hidden))]
-pub mod command;
-#[cfg_attr(doc, doc(hidden))]
-pub mod component;
-#[cfg_attr(doc, doc(hidden))]
-pub mod durable;
-#[cfg_attr(doc, doc(hidden))]
-pub mod epoch;
-#[cfg_attr(doc, doc(hidden))]
-pub mod event;
-#[cfg_attr(doc, doc(hidden))]
-pub mod excerpt;
-#[cfg_attr(doc, doc(hidden))]
-pub mod execution;
-#[cfg_attr(doc, doc(hidden))]
-pub mod feasibility;
-#[cfg_attr(doc, doc(hidden))]
-pub mod fnv;
-pub mod host;
-#[cfg_attr(doc, doc(hidden))]
-pub mod id;
-#[cfg_attr(doc, doc(hidden))]
-pub mod image;
-#[cfg_attr(doc, doc(hidden))]
-pub mod index;
-#[cfg_attr(doc, doc(hidden))]
-pub mod instance;
+// The `introduction` explains the protocol. The other modules follow in reading order.
 pub mod introduction;
-#[cfg_attr(doc, doc(hidden))]
-pub mod journal;
-#[cfg_attr(doc, doc(hidden))]
-pub mod keys;
-#[cfg_attr(doc, doc(hidden))]
-pub mod kv;
-#[cfg_attr(doc, doc(hidden))]
-pub mod log_size;
-#[cfg_attr(doc, doc(hidden))]
-pub mod membership;
-#[cfg_attr(doc, doc(hidden))]
-pub mod message;
-pub mod node;
-#[cfg_attr(doc, doc(hidden))]
+
+// The terms: a `command` is decided in an `instance` with an `id` and `attributes`, by a `quorum`.
+pub mod attributes;
+pub mod command;
+pub mod id;
+pub mod instance;
 pub mod quorum;
-#[cfg_attr(doc, doc(hidden))]
+
+// The protocol: a `replica` handles each `message` by its `rules`, finds conflicts in an `index`, and has a `durable`
+// part.
+pub mod durable;
+pub mod index;
+pub mod message;
 pub mod replica;
-#[cfg_attr(doc, doc(hidden))]
-pub mod retention;
-#[cfg_attr(doc, doc(hidden))]
-pub mod rng;
-#[cfg_attr(doc, doc(hidden))]
-pub mod round_trips;
-#[cfg_attr(doc, doc(hidden))]
 pub mod rules;
-#[cfg_attr(doc, doc(hidden))]
-pub mod snapshot;
-#[cfg_attr(doc, doc(hidden))]
-pub mod space;
-#[cfg_attr(doc, doc(hidden))]
+
+// The order of `execution`, one `component` at a time, and the store, `kv`.
+pub mod component;
+pub mod execution;
+pub mod kv;
+
+// Around a replica: a `host` lets it take a `step` at a `time`, and gets an `event` and a `journal` entry. A `node`
+// decides what a host must.
+pub mod event;
+pub mod host;
+pub mod journal;
+pub mod node;
 pub mod step;
-#[cfg_attr(doc, doc(hidden))]
-pub mod stored_writes;
-#[cfg_attr(doc, doc(hidden))]
-pub mod thresholds;
-#[cfg_attr(doc, doc(hidden))]
 pub mod time;
-#[cfg_attr(doc, doc(hidden))]
+
+// Changes of the `membership`: each begins an `epoch`, after a check of its `feasibility`.
+pub mod epoch;
+pub mod feasibility;
+mod membership;
+
+// Limits: the `retention` of old instances, other `thresholds`, and timeouts from `round_trips`.
+pub mod retention;
+pub mod round_trips;
+pub mod thresholds;
+
+// Copies of the state: a `snapshot` with its `stored_writes`, an `image`, an `excerpt`, and their `validity`.
+mod excerpt;
+pub mod image;
+pub mod snapshot;
+pub mod stored_writes;
 pub mod validity;
 
-#[doc(inline)]
+// Data structures and functions: `keys`, `space`, `log_size`, `fnv`, `rng`.
+pub mod fnv;
+pub mod keys;
+pub mod log_size;
+pub mod rng;
+pub mod space;
+
 pub use self::command::{Command, Key, Listing, Operation, Outcome, RequestId, Transaction, Value};
-#[doc(inline)]
 pub use self::event::Reply;
-#[doc(inline)]
 pub use self::host::Restartable;
-#[doc(inline)]
 pub use self::id::ReplicaId;
-#[doc(inline)]
 pub use self::journal::JournalEntry;
-#[doc(inline)]
 pub use self::kv::Store;
-#[doc(inline)]
 pub use self::message::Envelope;
-#[doc(inline)]
 pub use self::node::{Action, Grouping, Node, NodeOptions, OpenGate, Request, Requester};
-#[doc(inline)]
 pub use self::replica::{Options, Replica, StoredState};
-#[doc(inline)]
 pub use self::time::Time;

@@ -22,7 +22,7 @@ impl LogSize {
     pub const NONE: LogSize = LogSize { commands: 0, bytes: 0 };
 
     /// Returns the size of one instance.
-    pub fn of(instance: &Instance) -> Self {
+    pub(crate) fn of(instance: &Instance) -> Self {
         Self { commands: instance.weight(), bytes: instance.bytes() }
     }
 }

@@ -54,12 +54,12 @@ struct StepStart {
 }
 
 impl<M: StateMachine> Participant<M> {
-    pub fn new(replica: Replica<M>) -> Self {
+    pub(crate) fn new(replica: Replica<M>) -> Self {
         Self { replica, learner: None, change: ChangeImage::default() }
     }
 
     /// Continues the change in which a replica has restarted. `restart` returns that replica.
-    pub fn restart(
+    pub(crate) fn restart(
         now: Time,
         out: &mut Vec<Output>,
         restart: impl FnOnce(&mut Vec<Output>) -> Replica<M>,
@@ -79,7 +79,7 @@ impl<M: StateMachine> Participant<M> {
     }
 
     /// Processes an input. A message was sent in `epoch`.
-    pub fn step(&mut self, now: Time, epoch: u64, input: Input, out: &mut Vec<Output>) {
+    pub(crate) fn step(&mut self, now: Time, epoch: u64, input: Input, out: &mut Vec<Output>) {
         // A joining replica may have an ID that the cluster lacks.
         let may_cross = matches!(
             input,
@@ -192,7 +192,7 @@ impl<M: StateMachine> Participant<M> {
     }
 
     /// Returns the next timer and its time.
-    pub fn next_timer(&self) -> Option<(Time, Timer)> {
+    pub(crate) fn next_timer(&self) -> Option<(Time, Timer)> {
         let own = self.replica.next_timer().filter(|_| self.membership().is_member());
         let Some(due) = self.change.due else { return own };
         let learner = self.learner.as_ref().and_then(|learner| learner.next_timer());
@@ -229,17 +229,17 @@ impl<M: StateMachine> Participant<M> {
     }
 
     /// Returns the replica that fetches a snapshot of a later epoch.
-    pub fn learner(&self) -> Option<&Replica<M>> {
+    pub(crate) fn learner(&self) -> Option<&Replica<M>> {
         self.learner.as_deref()
     }
 
     /// Returns the later epoch that names this replica, and that another one has started.
-    pub fn later(&self) -> Option<&Arc<Epoch>> {
+    pub(crate) fn later(&self) -> Option<&Arc<Epoch>> {
         self.change.later.as_ref().map(|later| &later.epoch)
     }
 
     /// Returns the replica and the learner, to change their options.
-    pub fn replicas_mut(&mut self) -> impl Iterator<Item = &mut Replica<M>> {
+    pub(crate) fn replicas_mut(&mut self) -> impl Iterator<Item = &mut Replica<M>> {
         std::iter::once(&mut self.replica).chain(self.learner.as_deref_mut())
     }
 

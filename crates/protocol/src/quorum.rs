@@ -217,7 +217,7 @@ pub struct PreAcceptTally {
 
 impl PreAcceptTally {
     /// Starts a count with the leader's own vote.
-    pub fn new(leader: ReplicaId, proposal: Attributes) -> Self {
+    pub(crate) fn new(leader: ReplicaId, proposal: Attributes) -> Self {
         let own = ReplicaSet::from_iter([leader]);
         // Room for the fast quorum of five replicas.
         let mut votes = Vec::with_capacity(3);
@@ -231,17 +231,17 @@ impl PreAcceptTally {
     }
 
     /// Records that the leader has sent the PreAccept to `replica`, possibly again.
-    pub fn ask(&mut self, replica: ReplicaId) {
+    pub(crate) fn ask(&mut self, replica: ReplicaId) {
         self.asked.insert(replica);
     }
 
     /// Returns the replicas that were asked, and the leader.
-    pub fn asked(&self) -> ReplicaSet {
+    pub(crate) fn asked(&self) -> ReplicaSet {
         self.asked
     }
 
     /// Counts a reply. Returns `false` if the replica has replied before; its first reply counts.
-    pub fn record(&mut self, replica: ReplicaId, attributes: Attributes) -> bool {
+    pub(crate) fn record(&mut self, replica: ReplicaId, attributes: Attributes) -> bool {
         if !self.voters.insert(replica) {
             return false;
         }
@@ -253,12 +253,12 @@ impl PreAcceptTally {
     }
 
     /// Returns the replicas that have voted.
-    pub fn voters(&self) -> ReplicaSet {
+    pub(crate) fn voters(&self) -> ReplicaSet {
         self.voters
     }
 
     /// Returns the replicas that were asked and have not voted.
-    pub fn outstanding(&self) -> ReplicaSet {
+    pub(crate) fn outstanding(&self) -> ReplicaSet {
         self.asked.without(self.voters())
     }
 
@@ -274,7 +274,7 @@ impl PreAcceptTally {
 
     /// Returns the state of the count. The votes of `silent` replicas count, but the leader does
     /// not wait for them.
-    pub fn verdict(&self, quorums: Quorums, silent: ReplicaSet) -> Verdict {
+    pub(crate) fn verdict(&self, quorums: Quorums, silent: ReplicaSet) -> Verdict {
         let voters = self.voters();
         let outstanding = self.outstanding().without(silent).len();
         if self.equal.len() >= quorums.fast() {
@@ -290,12 +290,12 @@ impl PreAcceptTally {
 
     /// Returns whether the leader has asked exactly one acceptor, and has its vote. A restarted
     /// leader does not know whom it has asked before, and asks all.
-    pub fn has_single_acceptor(&self) -> bool {
+    pub(crate) fn has_single_acceptor(&self) -> bool {
         self.asked.len() == 2 && self.voters() == self.asked
     }
 
     /// Returns the attributes for the slow path: the union of all votes.
-    pub fn union(&self) -> Attributes {
+    pub(crate) fn union(&self) -> Attributes {
         let mut union = *self.proposal();
         self.votes.iter().for_each(|(_, attributes)| union.merge(attributes));
         union

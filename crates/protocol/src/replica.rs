@@ -140,7 +140,7 @@ pub enum Output {
 
 impl Output {
     /// Returns the output for a message that names no epoch yet.
-    pub fn send(to: ReplicaId, message: Message) -> Self {
+    pub(crate) fn send(to: ReplicaId, message: Message) -> Self {
         Self::Send { to, message, epoch: None }
     }
 }
@@ -356,12 +356,12 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns whether the replica is trying to decide an instance.
-    pub fn is_deciding(&self) -> bool {
+    pub(crate) fn is_deciding(&self) -> bool {
         self.attempts.len() > 0
     }
 
     /// Turns events on or off.
-    pub fn observe(&mut self, observed: bool) {
+    pub(crate) fn observe(&mut self, observed: bool) {
         self.options.observed = observed;
     }
 

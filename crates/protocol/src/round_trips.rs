@@ -51,12 +51,12 @@ impl PeerDistance {
 }
 
 impl RoundTrips {
-    pub fn image(&self, peer: ReplicaId) -> DistanceImage {
+    pub(crate) fn image(&self, peer: ReplicaId) -> DistanceImage {
         let PeerDistance { estimate, request, is_open, is_unresponsive } = self.peer(peer);
         DistanceImage { estimate, request, is_open, is_unresponsive }
     }
 
-    pub fn from_images(images: impl Iterator<Item = DistanceImage>) -> Self {
+    pub(crate) fn from_images(images: impl Iterator<Item = DistanceImage>) -> Self {
         let peers = images.map(|DistanceImage { estimate, request, is_open, is_unresponsive }| {
             PeerDistance { estimate, request, is_open, is_unresponsive }
         });
@@ -68,7 +68,7 @@ impl RoundTrips {
     }
 
     /// Records the first PreAccept of a slot to a peer. Times it, unless an earlier one is open.
-    pub fn record_request(&mut self, now: Time, to: ReplicaId, slot: u64) {
+    pub(crate) fn record_request(&mut self, now: Time, to: ReplicaId, slot: u64) {
         self.0.resize(self.0.len().max(to.index() + 1), PeerDistance::default());
         let peer = &mut self.0[to.index()];
         if peer.waited(now).is_none_or(|waited| waited > ROUND_TRIP_MAX) {
@@ -78,7 +78,7 @@ impl RoundTrips {
     }
 
     /// Records a reply to the PreAccept of a slot, also if the instance is decided by now.
-    pub fn record_reply(&mut self, now: Time, from: ReplicaId, slot: u64) {
+    pub(crate) fn record_reply(&mut self, now: Time, from: ReplicaId, slot: u64) {
         let Some(peer) = self.0.get_mut(from.index()).filter(|peer| peer.is_open) else { return };
         let Some((timed, sent)) = peer.request.filter(|(timed, _)| *timed <= slot) else { return };
         (peer.is_open, peer.is_unresponsive) = (false, false);
@@ -96,7 +96,7 @@ impl RoundTrips {
 
     /// Returns a number that is lower for nearer peers. A peer that stops replying moves away with
     /// every millisecond, so the leader soon asks another one.
-    pub fn rank(&self, now: Time, peer: ReplicaId) -> u128 {
+    pub(crate) fn rank(&self, now: Time, peer: ReplicaId) -> u128 {
         let peer = self.peer(peer);
         let estimate = peer.estimate.filter(|_| !peer.is_unresponsive);
         estimate
@@ -106,7 +106,7 @@ impl RoundTrips {
     /// Returns whether the leader must ask a peer about this slot to learn its distance, even if no
     /// quorum needs it.
     /// A busy leader probes once in `slots` instances.
-    pub fn needs_probe(&self, now: Time, peer: ReplicaId, slot: u64, slots: u64) -> bool {
+    pub(crate) fn needs_probe(&self, now: Time, peer: ReplicaId, slot: u64, slots: u64) -> bool {
         let peer = self.peer(peer);
         let is_due = peer.request.is_none_or(|(last, sent)| {
             now.since(sent) >= if slot >= last + slots { FRESH } else { PROBE_INTERVAL }
@@ -115,7 +115,7 @@ impl RoundTrips {
     }
 
     /// Returns the longest round-trip time to the responsive peers that this replica has asked.
-    pub fn longest(&self) -> Duration {
+    pub(crate) fn longest(&self) -> Duration {
         let asked = self.0.iter().filter(|peer| peer.request.is_some() && !peer.is_unresponsive);
         let times = asked.map(|peer| peer.estimate.map_or(UNMEASURED, |(time, _)| time));
         times.max().unwrap_or_default()

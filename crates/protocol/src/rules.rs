@@ -240,7 +240,7 @@ impl Rules {
 
     /// The rules of the first release, for its recordings. **They are not safe.** A replica knows no
     /// silent peers and no limits of load or memory, and does not catch up after a restart.
-    pub const FIRST_RELEASE: Rules = Rules {
+    pub(crate) const FIRST_RELEASE: Rules = Rules {
         name: "first-release",
         is_first_release: true,
         forgets_keys: |own, _| *own,

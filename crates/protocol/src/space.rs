@@ -44,7 +44,7 @@ impl<T> Row<T> {
     }
 
     /// Returns a mutable reference to the value of `slot`; `None` if the slot has no value.
-    pub fn get_mut(&mut self, slot: u64) -> Option<&mut T> {
+    pub(crate) fn get_mut(&mut self, slot: u64) -> Option<&mut T> {
         match self.window.get_mut(self.index(slot)) {
             Some(value) => value.as_mut(),
             None => self.outliers.get_mut(&slot),
@@ -53,7 +53,7 @@ impl<T> Row<T> {
 
     /// Returns the value of `slot`. Inserts the result of `new` if it has none.
     #[inline]
-    pub fn get_or_insert_with(&mut self, slot: u64, new: impl FnOnce() -> T) -> &mut T {
+    fn get_or_insert_with(&mut self, slot: u64, new: impl FnOnce() -> T) -> &mut T {
         let index = self.make_room(slot);
         if index >= self.window.len() {
             return self.outlier_or_insert_with(slot, new);
@@ -95,13 +95,13 @@ impl<T> Row<T> {
     }
 
     /// Returns all values in slot order.
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, &T)> {
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, &T)> {
         self.iter_from(0)
     }
 
     /// Returns the values from `slot` on, in slot order.
     #[inline]
-    pub fn iter_from(&self, slot: u64) -> impl DoubleEndedIterator<Item = (u64, &T)> {
+    fn iter_from(&self, slot: u64) -> impl DoubleEndedIterator<Item = (u64, &T)> {
         let skipped = as_index(slot.saturating_sub(self.start));
         let outliers = (!self.outliers.is_empty()).then(|| self.outliers_from(slot));
         RowIterator { row: self, indices: skipped..self.window.len(), outliers }
@@ -116,7 +116,7 @@ impl<T> Row<T> {
     }
 
     /// Returns all values in any order, to change them.
-    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut T> {
+    fn values_mut(&mut self) -> impl Iterator<Item = &mut T> {
         self.window.iter_mut().flatten().chain(self.outliers.values_mut())
     }
 

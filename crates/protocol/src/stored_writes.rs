@@ -66,7 +66,7 @@ impl StoredWrites {
     }
 
     /// Returns the approximate size of the record in bytes.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         let recent = self.recent.iter().map(|RecentWrite { client, result, .. }| {
             client.len() + RECENT_WRITE_BYTES + result.as_deref().map_or(0, TransactionResult::size)
         });

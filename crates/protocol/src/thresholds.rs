@@ -108,7 +108,7 @@ impl Threshold {
     }
 
     /// Returns the lowest value with which a replica works.
-    pub const fn min_value(self) -> u64 {
+    const fn min_value(self) -> u64 {
         match self {
             Self::KeyGrowth | Self::ReservedSlots | Self::Postponements | Self::SweptRecords => 0,
             _ => 1,

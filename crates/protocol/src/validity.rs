@@ -44,22 +44,22 @@ impl ClusterRange {
     }
 
     /// Whether the cluster has all these replicas.
-    pub fn replicas(self, set: ReplicaSet) -> bool {
+    pub(crate) fn replicas(self, set: ReplicaSet) -> bool {
         set.without(ReplicaSet::all(self.0)).is_empty()
     }
 
     /// Whether an instance can exist.
-    pub fn id(self, id: InstanceId) -> bool {
+    pub(crate) fn id(self, id: InstanceId) -> bool {
         self.replica(id.replica) && id.slot < COUNT_MAX
     }
 
     /// Whether all instances in these prefixes can exist.
-    pub fn prefixes(self, prefixes: &Dependencies) -> bool {
+    pub(crate) fn prefixes(self, prefixes: &Dependencies) -> bool {
         prefixes.iter().all(|last| self.id(last))
     }
 
     /// Whether an instance can have these attributes.
-    pub fn attributes(self, of: InstanceId, attributes: &Attributes) -> bool {
+    pub(crate) fn attributes(self, of: InstanceId, attributes: &Attributes) -> bool {
         self.id(of)
             && attributes.seq <= Attributes::SEQ_MAX
             && self.prefixes(&attributes.deps)
@@ -67,7 +67,7 @@ impl ClusterRange {
     }
 
     /// Whether a client can have sent this command.
-    pub fn command(self, command: &Command) -> bool {
+    pub(crate) fn command(self, command: &Command) -> bool {
         match command.request.client {
             Client::Named(_) => true,
             Client::Anonymous(at) => self.replica(at) && command.request.number <= u64::MAX / 2,
@@ -85,14 +85,14 @@ impl ClusterRange {
     }
 
     /// Whether an instance can have this proposal.
-    pub fn proposal(self, of: InstanceId, proposal: &Proposal) -> bool {
+    pub(crate) fn proposal(self, of: InstanceId, proposal: &Proposal) -> bool {
         proposal.payload != Payload::Noop
             && self.payload(&proposal.payload)
             && self.attributes(of, &proposal.attributes)
     }
 
     /// Whether a replica can have this record of an instance.
-    pub fn instance(self, id: InstanceId, instance: &Instance) -> bool {
+    fn instance(self, id: InstanceId, instance: &Instance) -> bool {
         let Instance { ballot, accepted_ballot, phase, payload, attributes, initial, path, .. } =
             instance;
         let is_pre_accepted = |initial: &Proposal| {
@@ -109,7 +109,7 @@ impl ClusterRange {
     }
 
     /// Whether a replica can send this reply.
-    pub fn recover_reply(self, reply: &RecoverReply) -> bool {
+    pub(crate) fn recover_reply(self, reply: &RecoverReply) -> bool {
         let RecoverReply { instance, ballot, phase, payload, attributes, initial, .. } = reply;
         self.ballot(*ballot)
             && self.ballot(reply.accepted_ballot)
@@ -123,7 +123,7 @@ impl ClusterRange {
     }
 
     /// Whether a snapshot can have this content.
-    pub fn snapshot(self, content: &SnapshotContent) -> bool {
+    pub(crate) fn snapshot(self, content: &SnapshotContent) -> bool {
         let has_valid_progress = content.progress.iter().all(|progress| {
             progress.executed_by.len() == self.0
                 && progress.executed_by.iter().all(|it| self.prefixes(it))
@@ -157,7 +157,7 @@ impl ClusterRange {
     }
 
     /// Whether a replica can send this message.
-    pub fn message(self, message: &Message) -> bool {
+    pub(crate) fn message(self, message: &Message) -> bool {
         let id = message.instance();
         let is_valid = match message {
             Message::Change(it) => return self.change(it),

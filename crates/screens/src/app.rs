@@ -262,7 +262,7 @@ impl App {
     }
 
     /// Returns the active key contexts, the most specific first.
-    pub fn key_contexts(&self) -> Vec<KeyContext> {
+    pub(crate) fn key_contexts(&self) -> Vec<KeyContext> {
         let here = match self.focused_window() {
             Some(overlay) => vec![overlay.key_context()],
             None => self.key_contexts_below(),
@@ -483,7 +483,7 @@ impl App {
     }
 
     /// Changes the filter of a list, and applies it.
-    pub fn change_filter(&mut self, list: PaneId, change: impl FnOnce(&mut Prompt)) {
+    pub(crate) fn change_filter(&mut self, list: PaneId, change: impl FnOnce(&mut Prompt)) {
         let pane = self.screens.panes.get_mut(list);
         if let Some(filter) = pane.filter_mut() {
             change(&mut filter.line);
@@ -493,7 +493,7 @@ impl App {
     }
 
     /// Returns the filter that the user edits.
-    pub fn filter_line(&self) -> Option<&Prompt> {
+    pub(crate) fn filter_line(&self) -> Option<&Prompt> {
         let Mode::Filter(list) = self.mode else { return None };
         self.screens.panes.get(list).filter().map(|filter| &filter.line)
     }

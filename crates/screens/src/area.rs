@@ -26,7 +26,7 @@ pub fn inner(area: Rect) -> Rect {
 }
 
 /// Removes up to `height` rows from the top of an area, and returns them.
-pub fn take_top(area: &mut Rect, height: u16) -> Rect {
+pub(crate) fn take_top(area: &mut Rect, height: u16) -> Rect {
     let height = height.min(area.height);
     let top = Rect { height, ..*area };
     area.y += height;
@@ -35,14 +35,14 @@ pub fn take_top(area: &mut Rect, height: u16) -> Rect {
 }
 
 /// Removes up to `height` rows from the bottom of an area, and returns them.
-pub fn take_bottom(area: &mut Rect, height: u16) -> Rect {
+pub(crate) fn take_bottom(area: &mut Rect, height: u16) -> Rect {
     let height = height.min(area.height);
     area.height -= height;
     Rect { y: area.y + area.height, height, ..*area }
 }
 
 /// Splits an area into its first `width` columns, or fewer if it is narrower, and the rest.
-pub fn split(area: Rect, width: u16) -> (Rect, Rect) {
+pub(crate) fn split(area: Rect, width: u16) -> (Rect, Rect) {
     let width = width.min(area.width);
     let right = Rect { x: area.x + width, width: area.width - width, ..area };
     (Rect { width, ..area }, right)

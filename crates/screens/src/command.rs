@@ -147,7 +147,7 @@ pub enum UiCommand {
 
 impl UiCommand {
     /// Whether the user continues with keys afterwards. Then the prompt closes after the typed command.
-    pub fn needs_keys(self) -> bool {
+    pub(crate) fn needs_keys(self) -> bool {
         matches!(
             self,
             Self::Lesson

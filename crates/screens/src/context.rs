@@ -9,19 +9,19 @@
 //! change several parts are in `context/actions/`.
 
 pub mod checks;
-pub mod digests;
+mod digests;
 pub mod faults;
-pub mod held;
-pub mod jobs;
-pub mod neighbourhood;
-pub mod playback;
-pub mod preview;
-pub mod questions;
-pub mod requests;
-pub mod run_until;
-pub mod schedule_search;
-pub mod selection;
-pub mod timeline;
+mod held;
+mod jobs;
+pub(crate) mod neighbourhood;
+mod playback;
+pub(crate) mod preview;
+mod questions;
+mod requests;
+mod run_until;
+mod schedule_search;
+pub(crate) mod selection;
+pub(crate) mod timeline;
 
 pub(crate) mod actions;
 mod addressees;
@@ -92,8 +92,8 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 
-pub use crate::context::actions::comparing;
-pub use crate::context::feedback::{Feedback, Navigation, Severity};
+pub(crate) use crate::context::feedback::Navigation;
+pub use crate::context::feedback::{Feedback, Severity};
 pub(crate) use crate::context::settings::position_of;
 pub use crate::context::settings::{LessonProgress, MonitorSettings, ShownCluster};
 
@@ -159,7 +159,7 @@ pub struct Context {
 
 impl Context {
     /// Creates the state for a cluster without events.
-    pub fn new(config: ClusterConfig, settings: MonitorSettings) -> Self {
+    pub(crate) fn new(config: ClusterConfig, settings: MonitorSettings) -> Self {
         Self {
             checks: Checks::new(&config),
             timeline: Timeline::new(config.clone()),
@@ -239,12 +239,12 @@ impl Context {
     }
 
     /// Returns the first key of a command in a context as text, or an empty string.
-    pub fn key(&self, context: KeyContext, command: UiCommand) -> String {
+    pub(crate) fn key(&self, context: KeyContext, command: UiCommand) -> String {
         self.settings.keys.key(context, command)
     }
 
     /// Returns the number of replicas, with joining and removed ones.
-    pub fn replicas(&self) -> usize {
+    pub(crate) fn replicas(&self) -> usize {
         self.view.replicas.len()
     }
 
@@ -285,7 +285,7 @@ impl Context {
 
     /// Explains once why a key has no effect, if the keyboard has letters of another script and its
     /// layout is unknown.
-    pub fn explain_keyboard(&mut self, typed: char) {
+    pub(crate) fn explain_keyboard(&mut self, typed: char) {
         if typed <= LATIN_LAST || self.settings.keyboard.explained {
             return;
         }
@@ -295,14 +295,14 @@ impl Context {
     }
 
     /// Shows an error, if there is one.
-    pub fn notify_error(&mut self, result: Result<(), String>) {
+    pub(crate) fn notify_error(&mut self, result: Result<(), String>) {
         if let Err(sentence) = result {
             self.notify(sentence, Severity::Bad);
         }
     }
 
     /// Asks the screen to show something else.
-    pub fn navigate(&mut self, to: Navigation) {
+    pub(crate) fn navigate(&mut self, to: Navigation) {
         self.feedback.navigation.push(to);
     }
 
@@ -337,7 +337,7 @@ impl Context {
     }
 
     /// Updates what several panes derive from the view.
-    pub fn sync(&mut self) {
+    pub(crate) fn sync(&mut self) {
         self.sync_challenge();
         self.timeline.sync_film();
         self.held.sync(&self.view);

@@ -1,17 +1,17 @@
 //! Drawing helpers that all panes and windows use.
 
-pub mod answer;
+pub(crate) mod answer;
 pub(crate) mod clock;
 pub(crate) mod command_name;
 pub(crate) mod counts;
-pub mod dependencies;
+pub(crate) mod dependencies;
 pub(crate) mod guide;
-pub mod instance;
+pub(crate) mod instance;
 pub(crate) mod legend;
 pub(crate) mod markup;
 pub(crate) mod members;
 pub(crate) mod offers;
-pub mod phases;
+pub(crate) mod phases;
 pub mod reason;
 pub(crate) mod situation;
 pub(crate) mod story;
@@ -35,7 +35,7 @@ use crate::text;
 
 /// Draws the frame of a pane, with a title on the left and a remark on the right. Returns the area
 /// inside the frame.
-pub fn framed(
+pub(crate) fn framed(
     frame: &mut Frame,
     place: Placement,
     theme: Theme,
@@ -108,7 +108,7 @@ fn release_offer(place: Placement, cx: &Context) -> Offer {
 }
 
 /// Draws lines from the top of an area.
-pub fn draw_lines(frame: &mut Frame, area: Rect, lines: Vec<Line>) {
+pub(crate) fn draw_lines(frame: &mut Frame, area: Rect, lines: Vec<Line>) {
     // A paragraph would look at each character twice.
     let area = area.intersection(frame.area());
     for (y, line) in (area.top()..area.bottom()).zip(lines) {
@@ -121,20 +121,20 @@ pub fn draw_lines(frame: &mut Frame, area: Rect, lines: Vec<Line>) {
 }
 
 /// Returns a row of a list. A selected row has a single style, so that it reads as one unit.
-pub fn row_of(theme: Theme, spans: Vec<Span<'_>>, selected: bool) -> Line<'_> {
+pub(crate) fn row_of(theme: Theme, spans: Vec<Span<'_>>, selected: bool) -> Line<'_> {
     let style = if selected { theme.selection() } else { theme.text() };
     let spans = spans.into_iter().map(|span| if selected { span.style(style) } else { span });
     Line::from(spans.collect::<Vec<_>>()).style(style)
 }
 
 /// Returns lines as text, without trailing spaces.
-pub fn plain(lines: &[Line]) -> String {
+pub(crate) fn plain(lines: &[Line]) -> String {
     let lines = lines.iter().map(|line| line.to_string().trim_end().to_owned());
     lines.collect::<Vec<_>>().join("\n")
 }
 
 /// The width of copied panes, in columns.
-pub const COPIED_COLUMNS: usize = 120;
+pub(crate) const COPIED_COLUMNS: usize = 120;
 
 /// The height of copied panes, in rows.
-pub const COPIED_ROWS: usize = 200;
+pub(crate) const COPIED_ROWS: usize = 200;

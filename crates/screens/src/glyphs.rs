@@ -8,24 +8,24 @@ use ratatui::buffer::Buffer;
 use unicode_width::UnicodeWidthStr;
 
 /// Marks the selected row.
-pub const SELECTED: &str = "►";
+pub(crate) const SELECTED: &str = "►";
 /// Marks the end of truncated text.
-pub const CUT: char = '…';
+pub(crate) const CUT: char = '…';
 /// Separates sender and receiver.
-pub const TO: &str = "→";
+pub(crate) const TO: &str = "→";
 /// The cluster is paused.
-pub const PAUSED: &str = "‖";
+pub(crate) const PAUSED: &str = "‖";
 /// The cluster is running.
-pub const RUNNING: &str = "▶";
+pub(crate) const RUNNING: &str = "▶";
 /// The screen shows the past.
-pub const BACK: &str = "◄";
+pub(crate) const BACK: &str = "◄";
 /// A commit on the timeline.
-pub const DECISION: &str = "●";
+pub(crate) const DECISION: &str = "●";
 /// The levels of a small bar chart, lowest first.
 pub const BARS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 
 /// Replaces every character that is not ASCII.
-pub fn to_ascii(buffer: &mut Buffer) {
+pub(crate) fn to_ascii(buffer: &mut Buffer) {
     let mut is_covered = false;
     for cell in &mut buffer.content {
         // A wide character takes its cell and the empty one after it.

@@ -13,19 +13,19 @@
 //! | fill the cells | `paint` |
 //! | on a web page, draw the edges as lines | `vectors` |
 
-pub mod geometry;
-pub mod order;
-pub mod paint;
-pub mod picture;
-pub mod surroundings;
-pub mod vectors;
-pub mod window;
+pub(crate) mod geometry;
+pub(crate) mod order;
+pub(crate) mod paint;
+pub(crate) mod picture;
+pub(crate) mod surroundings;
+pub(crate) mod vectors;
+pub(crate) mod window;
 
 mod edges;
 mod fan;
 mod label;
 mod layout;
-pub mod relation;
+pub(crate) mod relation;
 mod route;
 pub(crate) mod shapes;
 #[cfg(test)]

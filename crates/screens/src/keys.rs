@@ -5,7 +5,7 @@ mod context;
 mod file;
 mod keyboard;
 mod press;
-pub mod table;
+pub(crate) mod table;
 
 use crate::command::UiCommand;
 use crate::keys::table::TableRow;
@@ -13,7 +13,7 @@ use crate::keys::table::TableRow;
 pub use crate::keys::context::KeyContext;
 pub use crate::keys::file::FileError;
 pub use crate::keys::keyboard::Keyboard;
-pub use crate::keys::press::KeyPress;
+pub(crate) use crate::keys::press::KeyPress;
 
 /// The keys of a command in a context.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub struct Binding {
 impl Binding {
     /// Returns the first key as text, or an empty string. A colon takes precedence, because the palette
     /// and the documents begin each command with it.
-    pub fn key(&self) -> String {
+    fn key(&self) -> String {
         let colon = self.keys.iter().find(|key| **key == table::char(':'));
         colon.or(self.keys.first()).map(ToString::to_string).unwrap_or_default()
     }
@@ -49,7 +49,7 @@ pub struct KeyBindings {
 
 impl KeyBindings {
     /// Creates the bindings of these tables. Their order is that of the contexts in a key file.
-    pub fn new(tables: &[&'static [TableRow]]) -> Self {
+    pub(crate) fn new(tables: &[&'static [TableRow]]) -> Self {
         let bindings = tables.iter().copied().flatten().map(|row| Binding {
             context: row.context,
             keys: row.keys.to_vec(),
@@ -106,7 +106,7 @@ impl KeyBindings {
     }
 
     /// Returns the command of a key in the first of `contexts` that binds it.
-    pub fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
+    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
         contexts.iter().find_map(|context| {
             let bound = self.of(*context).find(|binding| binding.keys.contains(&key));
             bound.map(|binding| binding.command)
@@ -121,7 +121,7 @@ impl KeyBindings {
 
     /// Returns the description of a command. If the command has several descriptions, that of
     /// [`KeyContext::Normal`] takes precedence.
-    pub fn about(&self, command: UiCommand) -> &'static str {
+    pub(crate) fn about(&self, command: UiCommand) -> &'static str {
         if command == UiCommand::Open {
             return "Open the selection, or deliver the selected message";
         }

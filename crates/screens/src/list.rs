@@ -14,24 +14,24 @@ pub struct ListState {
 
 impl ListState {
     /// Creates a state with this selected row and this first visible row.
-    pub fn new(selected: usize, offset: usize) -> Self {
+    pub(crate) fn new(selected: usize, offset: usize) -> Self {
         Self { selected, offset, preferred_offset: offset }
     }
 
     /// Moves the selection by a number of rows, in a list of this length.
-    pub fn go(&mut self, by: isize, length: usize) {
+    pub(crate) fn go(&mut self, by: isize, length: usize) {
         self.selected = self.selected.saturating_add_signed(by).min(length.saturating_sub(1));
         self.preferred_offset = self.offset;
     }
 
     /// Scrolls a list without a selection.
-    pub fn scroll(&mut self, by: isize) {
+    pub(crate) fn scroll(&mut self, by: isize) {
         self.offset = self.offset.saturating_add_signed(by);
         self.preferred_offset = self.offset;
     }
 
     /// Keeps the selection within the list and visible.
-    pub fn keep_in_view(&mut self, length: usize, height: usize) {
+    pub(crate) fn keep_in_view(&mut self, length: usize, height: usize) {
         self.selected = self.selected.min(length.saturating_sub(1));
         let least = (self.selected + 1).saturating_sub(height);
         self.offset = self.preferred_offset.clamp(least, self.selected.max(least));
@@ -39,7 +39,7 @@ impl ListState {
     }
 
     /// Limits the scroll position to the end of the list.
-    pub fn clamp_offset(&mut self, length: usize, height: usize) {
+    pub(crate) fn clamp_offset(&mut self, length: usize, height: usize) {
         self.offset = self.offset.min(length.saturating_sub(height));
     }
 }

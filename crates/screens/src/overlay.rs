@@ -1,6 +1,6 @@
 //! The windows above the panes: the palette, the output of a command, and the answer to a question.
 
-pub mod output;
+pub(crate) mod output;
 pub mod palette;
 
 use ratatui::Frame;
@@ -35,7 +35,7 @@ pub enum Overlay {
 
 /// What a click on a window asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WindowClick {
+pub(crate) enum WindowClick {
     /// Close the window: the click was beside it.
     Close,
     /// Execute the selected command of the palette.
@@ -46,7 +46,7 @@ pub enum WindowClick {
 
 impl Overlay {
     /// Returns the context of the keys.
-    pub fn key_context(&self) -> KeyContext {
+    pub(crate) fn key_context(&self) -> KeyContext {
         match self {
             Self::Palette(_) => KeyContext::Palette,
             Self::Output(_) => KeyContext::Output,
@@ -73,7 +73,7 @@ impl Overlay {
     }
 
     /// Moves the selection or the visible part.
-    pub fn go(&mut self, to: Movement, cx: &mut Context) {
+    pub(crate) fn go(&mut self, to: Movement, cx: &mut Context) {
         match self {
             Self::Palette(palette) => palette.go(to),
             Self::Output(output) => {
@@ -85,7 +85,7 @@ impl Overlay {
     }
 
     /// Returns the content as text. The palette has nothing to copy.
-    pub fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    pub(crate) fn text_to_copy(&self, cx: &Context) -> Option<String> {
         match self {
             Self::Palette(_) => None,
             Self::Output(output) => Some(output.lines.join("\n")),
@@ -94,7 +94,7 @@ impl Overlay {
     }
 
     /// Adapts the content to the size of the terminal.
-    pub fn sync(&mut self, cx: &Context) {
+    pub(crate) fn sync(&mut self, cx: &Context) {
         let is_palette = matches!(self, Self::Palette(_));
         let rows = if is_palette { inner(window(cx.area)) } else { most_rows(cx.area) };
         let (width, height) = (usize::from(rows.width), usize::from(rows.height));
@@ -106,7 +106,7 @@ impl Overlay {
     }
 
     /// Processes a click.
-    pub fn click(&mut self, at: Position, cx: &Context) -> WindowClick {
+    pub(crate) fn click(&mut self, at: Position, cx: &Context) -> WindowClick {
         let area = self.area(cx.area, cx);
         if !area.contains(at) {
             return WindowClick::Close;
@@ -149,7 +149,7 @@ impl Overlay {
     }
 
     /// Draws the window.
-    pub fn render(&self, frame: &mut Frame, screen: Rect, cx: &Context) {
+    pub(crate) fn render(&self, frame: &mut Frame, screen: Rect, cx: &Context) {
         let area = self.area(screen, cx);
         match self {
             Self::Palette(palette) => render_palette(frame, area, cx, palette),

@@ -117,19 +117,19 @@ pub struct ShownElsewhere {
 
 impl Placement {
     /// Returns the area within the frame, without this many rows of headings.
-    pub fn rows(self, headings: u16) -> Rect {
+    pub(crate) fn rows(self, headings: u16) -> Rect {
         let mut rows = inner(self.area);
         take_top(&mut rows, headings);
         rows
     }
 
     /// Returns the number of rows within the frame, without this many headings.
-    pub fn height(self, headings: u16) -> usize {
+    pub(crate) fn height(self, headings: u16) -> usize {
         usize::from(self.rows(headings).height)
     }
 
     /// Returns the row of a click below this many headings. None outside of the rows.
-    pub fn row_at(self, at: Position, headings: u16) -> Option<usize> {
+    pub(crate) fn row_at(self, at: Position, headings: u16) -> Option<usize> {
         let rows = self.rows(headings);
         rows.contains(at).then(|| usize::from(at.y - rows.y))
     }
@@ -161,25 +161,25 @@ impl ListFilter {
     }
 
     /// Returns the parsed filter.
-    pub fn query(&self) -> &Query {
+    pub(crate) fn query(&self) -> &Query {
         &self.query
     }
 
     /// Whether the list is filtered.
-    pub fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         !self.query.is_empty()
     }
 
     /// Parses the text again after a change. Tells the user which terms are searched as text because
     /// they are invalid.
-    pub fn parse(&mut self, cx: &mut Context) {
+    pub(crate) fn parse(&mut self, cx: &mut Context) {
         self.query = Query::parse(self.line.text());
         cx.feedback.message = Query::advice(self.line.text())
             .map(|advice| (format!("{advice}; the filter uses it as text"), Severity::Plain));
     }
 
     /// Returns the title of the list, followed by the filter.
-    pub fn title(&self, title: &str) -> String {
+    pub(crate) fn title(&self, title: &str) -> String {
         match self.text() {
             "" => title.to_owned(),
             filter => format!("{title} / {filter}"),

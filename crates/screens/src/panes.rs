@@ -1,26 +1,26 @@
 //! The panes. Each module contains everything about one pane: its state, its keys and its picture. A
 //! pane uses no other pane.
 
-pub mod charts;
-pub mod checks;
-pub mod clients;
+pub(crate) mod charts;
+pub(crate) mod checks;
+pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod counters;
-pub mod detail;
-pub mod event;
-pub mod execution;
-pub mod faults;
-pub mod graph;
-pub mod instances;
-pub mod lesson;
+pub(crate) mod detail;
+pub(crate) mod event;
+pub(crate) mod execution;
+pub(crate) mod faults;
+pub(crate) mod graph;
+pub(crate) mod instances;
+pub(crate) mod lesson;
 pub mod log;
 pub(crate) mod logs;
 pub mod messages;
-pub mod metrics;
-pub mod replicas;
-pub mod sites;
-pub mod space_time;
-pub mod store;
-pub mod time_scale;
-pub mod trace;
-pub mod why;
+pub(crate) mod metrics;
+pub(crate) mod replicas;
+pub(crate) mod sites;
+pub(crate) mod space_time;
+pub(crate) mod store;
+pub(crate) mod time_scale;
+pub(crate) mod trace;
+pub(crate) mod why;

@@ -173,7 +173,7 @@ impl PlainMonitor {
     }
 
     /// Whether the cluster is still executing the last line.
-    pub fn is_busy(&self) -> bool {
+    fn is_busy(&self) -> bool {
         !self.app.context.requests.is_idle()
     }
 

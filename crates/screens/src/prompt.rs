@@ -73,7 +73,7 @@ impl Prompt {
 
     /// Returns the number of columns to scroll, so that the cursor is visible within `width`
     /// columns.
-    pub fn scroll(&self, width: usize) -> usize {
+    pub(crate) fn scroll(&self, width: usize) -> usize {
         self.input.visual_scroll(width)
     }
 
@@ -83,13 +83,13 @@ impl Prompt {
     }
 
     /// Whether new text replaces the line.
-    pub fn is_selected(&self) -> bool {
+    pub(crate) fn is_selected(&self) -> bool {
         self.selected
     }
 
     /// Selects the line. New text replaces it, except text that can only continue it, such as a
     /// space. Other keys edit the line.
-    pub fn select(&mut self) {
+    pub(crate) fn select(&mut self) {
         self.selected = !self.text().is_empty();
     }
 
@@ -114,7 +114,7 @@ impl Prompt {
     }
 
     /// Processes a key that edits the line.
-    pub fn edit(&mut self, key: KeyEvent) {
+    pub(crate) fn edit(&mut self, key: KeyEvent) {
         let command = KeyModifiers::CONTROL | KeyModifiers::ALT;
         self.replace_selection(match key.code {
             KeyCode::Char(c) if !key.modifiers.intersects(command) => Some(c),
@@ -134,7 +134,7 @@ impl Prompt {
 
     /// Processes a key that edits a command. A colon at the start of the line clears a leftover line,
     /// because no command starts with a colon.
-    pub fn type_command(&mut self, key: KeyEvent) {
+    pub(crate) fn type_command(&mut self, key: KeyEvent) {
         if key.code == KeyCode::Char(':') && (self.text().is_empty() || self.selected) {
             self.clear();
         } else {
@@ -169,7 +169,7 @@ impl Prompt {
     }
 
     /// Shows an error for the line, and selects the line.
-    pub fn reject(&mut self, message: String) {
+    pub(crate) fn reject(&mut self, message: String) {
         let span = error_span(self.text(), &message);
         self.error = Some(PromptError { message, span });
         self.select();
@@ -203,7 +203,7 @@ impl Prompt {
     }
 
     /// Shows the previous line of the history.
-    pub fn back(&mut self) {
+    pub(crate) fn back(&mut self) {
         let (index, draft) = match self.browsing.take() {
             Some((index, draft)) => (index.saturating_sub(1), draft),
             None => (self.history.len().saturating_sub(1), self.text().to_owned()),
@@ -214,7 +214,7 @@ impl Prompt {
     }
 
     /// Shows the next line of the history, or the draft after the last one.
-    pub fn forward(&mut self) {
+    pub(crate) fn forward(&mut self) {
         let Some((index, draft)) = self.browsing.take() else { return };
         match self.history.get(index + 1).cloned() {
             Some(line) => {
@@ -227,7 +227,7 @@ impl Prompt {
 
     /// Completes the word before the cursor with the common prefix of all candidates. A repeated
     /// call inserts the next candidate, or the previous one.
-    pub fn complete(&mut self, known: &KnownNames, forward: bool) {
+    pub(crate) fn complete(&mut self, known: &KnownNames, forward: bool) {
         self.selected = false;
         if let Some(active) = self.completion.take() {
             self.show_next(active, forward);
@@ -283,7 +283,7 @@ impl Prompt {
     }
 
     /// Returns the completions of the word before the cursor, and whether each is the current one.
-    pub fn candidates(&self, known: &KnownNames) -> Vec<(String, bool)> {
+    pub(crate) fn candidates(&self, known: &KnownNames) -> Vec<(String, bool)> {
         if let Some(active) = &self.completion {
             let mark = |(index, candidate): (usize, &String)| {
                 (candidate.clone(), Some(index) == active.current)
@@ -297,7 +297,7 @@ impl Prompt {
 
 /// Returns the non-empty lines of a paste, without control characters. Terminals send carriage
 /// returns as line ends.
-pub fn pasted_lines(text: &str) -> Vec<String> {
+pub(crate) fn pasted_lines(text: &str) -> Vec<String> {
     let clean = |line: &str| {
         let line = line.replace('\t', " ");
         line.chars().filter(|c| !shown::is_control(*c)).collect::<String>()

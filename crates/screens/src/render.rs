@@ -1,13 +1,13 @@
 //! Draws the whole screen: the lines at its edges, the panes, and the open window.
 
 pub(crate) mod actions;
-pub mod bottom;
-pub mod header;
+pub(crate) mod bottom;
+pub(crate) mod header;
 pub(crate) mod hints;
 pub(crate) mod narration;
 pub(crate) mod player;
 pub(crate) mod prompt_row;
-pub mod timeline;
+pub(crate) mod timeline;
 
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;

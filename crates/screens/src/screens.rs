@@ -2,7 +2,7 @@
 //! its layout name the panes.
 
 mod all_panes;
-pub mod layout;
+pub(crate) mod layout;
 mod shared_edge;
 mod titles;
 
@@ -114,7 +114,7 @@ impl Screens {
     }
 
     /// Offers lessons, which have a name each. Starts the chosen one, or shows the list.
-    pub fn open_lessons(
+    pub(crate) fn open_lessons(
         &mut self,
         lessons: Vec<(String, Lesson)>,
         chosen: Option<usize>,
@@ -139,7 +139,7 @@ impl Screens {
     }
 
     /// Returns the layout for an area of another size.
-    pub fn layout_of(&self, area: Rect, cx: &Context) -> Layout {
+    fn layout_of(&self, area: Rect, cx: &Context) -> Layout {
         self.layout_with_message(area, self.sentence_rows, cx)
     }
 
@@ -197,7 +197,7 @@ impl Screens {
     }
 
     /// Returns the visible part of the space-time diagram, or the last steps if it is not visible.
-    pub fn diagram(&self, cx: &Context) -> DiagramPart {
+    pub(crate) fn diagram(&self, cx: &Context) -> DiagramPart {
         match self.layout(cx).place(PaneId::SpaceTime, PaneId::SpaceTime) {
             place if place.area.is_empty() => DiagramPart::last_steps(&cx.view),
             place => self.panes.space_time.visible_part(place, cx),
@@ -228,7 +228,7 @@ impl Screens {
     }
 
     /// Focuses a pane of the displayed screen.
-    pub fn focus_on(&mut self, pane: PaneId) {
+    fn focus_on(&mut self, pane: PaneId) {
         self.focuses.insert(self.shown, pane);
     }
 
@@ -267,7 +267,7 @@ impl Screens {
     }
 
     /// Returns the contexts of the keys that act on panes, the most specific first.
-    pub fn key_contexts(&self, cx: &Context) -> Vec<KeyContext> {
+    pub(crate) fn key_contexts(&self, cx: &Context) -> Vec<KeyContext> {
         let panes = [Some(self.focused(cx)), self.main_pane()];
         let own = panes.into_iter().flatten().filter_map(|id| self.panes.get(id).key_context());
         let mut contexts: Vec<KeyContext> = own.chain([KeyContext::Normal]).collect();
@@ -277,7 +277,7 @@ impl Screens {
 
     /// Stores the panes of the live cluster if the display has switched to a replay, and restores them
     /// after the return.
-    pub fn follow_display(&mut self, cx: &Context) {
+    pub(crate) fn follow_display(&mut self, cx: &Context) {
         match (!cx.showing().is_live(), self.live_panes.take()) {
             (true, None) => self.live_panes = Some(Box::new(self.panes.clone())),
             (true, live) => self.live_panes = live,
@@ -287,7 +287,7 @@ impl Screens {
     }
 
     /// Updates all panes after a change.
-    pub fn sync(&mut self, cx: &mut Context) {
+    pub(crate) fn sync(&mut self, cx: &mut Context) {
         cx.sync();
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
@@ -306,7 +306,7 @@ impl Screens {
     }
 
     /// Whether a tick changes what the screen shows.
-    pub fn changes_with(&mut self, ticked: Ticked, cx: &Context) -> bool {
+    pub(crate) fn changes_with(&mut self, ticked: Ticked, cx: &Context) -> bool {
         let shown = self.layout(cx).order;
         let mut changed = false;
         for id in PaneId::ALL {
@@ -340,7 +340,7 @@ impl Screens {
     }
 
     /// Executes a command of the panes or of the screens. Returns false for all other commands.
-    pub fn handle(&mut self, command: UiCommand, cx: &mut Context) -> bool {
+    pub(crate) fn handle(&mut self, command: UiCommand, cx: &mut Context) -> bool {
         match command {
             UiCommand::FocusNext => self.move_focus(1, cx),
             UiCommand::FocusBack => self.move_focus(-1, cx),
@@ -380,7 +380,7 @@ impl Screens {
 
     /// Whether a command of the panes or of the screens has an effect now. None for all other
     /// commands.
-    pub fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    pub(crate) fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
         match command {
             UiCommand::FocusNext | UiCommand::FocusBack | UiCommand::Observer | UiCommand::Zoom => {
                 Some(self.layout(cx).order.len() > 1)
@@ -405,14 +405,14 @@ impl Screens {
 
     /// Focuses the pane at a position, and selects the item there. Returns numbers that identify the
     /// item.
-    pub fn click(&mut self, at: Position, cx: &mut Context) -> Option<(PaneId, usize)> {
+    pub(crate) fn click(&mut self, at: Position, cx: &mut Context) -> Option<(PaneId, usize)> {
         let pane = self.focus_at(at, cx)?;
         let place = self.layout(cx).place(pane, pane);
         Some((pane, self.panes.get_mut(pane).click(at, place, cx)?))
     }
 
     /// Focuses the pane at a position, and returns it.
-    pub fn focus_at(&mut self, at: Position, cx: &Context) -> Option<PaneId> {
+    pub(crate) fn focus_at(&mut self, at: Position, cx: &Context) -> Option<PaneId> {
         let pane = self.layout(cx).pane_at(at)?;
         self.focus_on(pane);
         Some(pane)
@@ -420,7 +420,7 @@ impl Screens {
 
     /// Focuses the list whose filter the user wants to edit: the focused one. If the focused pane is no
     /// list, this is the main list of the screen, or the trace.
-    pub fn focus_on_list(&mut self, cx: &Context) {
+    pub(crate) fn focus_on_list(&mut self, cx: &Context) {
         if self.panes.get(self.focused(cx)).filter().is_some() {
             return;
         }
@@ -438,7 +438,7 @@ impl Screens {
     }
 
     /// Shows what was requested, and tells the panes.
-    pub fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+    pub(crate) fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
         match to {
             Navigation::InstanceDetails => self.focus_on(PaneId::Detail),
             Navigation::EventDetails => self.focus_on(PaneId::Event),
@@ -490,7 +490,7 @@ impl Screens {
     }
 
     /// Returns to the position before the last followed link, or else to the main pane or screen.
-    pub fn back(&mut self, cx: &mut Context) {
+    pub(crate) fn back(&mut self, cx: &mut Context) {
         if let Some(origin) = self.jump_list.pop() {
             self.show(origin.screen, origin.pane);
             self.panes.space_time.rows.restore(origin.event);
@@ -513,7 +513,7 @@ impl Screens {
     }
 
     /// Focuses the pane with answers to questions. Returns false if the layout has none.
-    pub fn focus_on_answer(&mut self, cx: &Context) -> bool {
+    pub(crate) fn focus_on_answer(&mut self, cx: &Context) -> bool {
         let has_pane = self.layout(cx).order.contains(&PaneId::Why);
         if has_pane {
             self.focus_on(PaneId::Why);
@@ -522,22 +522,28 @@ impl Screens {
     }
 
     /// Whether the state of the selected instance needs a line, because no visible pane shows it.
-    pub fn needs_summary(&self, area: Rect, cx: &Context) -> bool {
+    pub(crate) fn needs_summary(&self, area: Rect, cx: &Context) -> bool {
         self.shown == Screen::Overview && self.layout_of(area, cx).pane(PaneId::Detail).is_none()
     }
 
     /// Returns the titles under which the glossary explains the focused pane.
-    pub fn titles(&self, cx: &Context) -> &'static [&'static str] {
+    pub(crate) fn titles(&self, cx: &Context) -> &'static [&'static str] {
         self.panes.get(self.focused(cx)).titles()
     }
 
     /// Returns the selected item of the focused pane as text, or the whole pane if it has no items.
-    pub fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    pub(crate) fn text_to_copy(&self, cx: &Context) -> Option<String> {
         self.panes.get(self.focused(cx)).text_to_copy(cx)
     }
 
     /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
-    pub fn render(&self, frame: &mut Frame, layout: &Layout, keys_elsewhere: bool, cx: &Context) {
+    pub(crate) fn render(
+        &self,
+        frame: &mut Frame,
+        layout: &Layout,
+        keys_elsewhere: bool,
+        cx: &Context,
+    ) {
         let focus = self.focus_in(layout, cx);
         for (id, area) in layout.panes.iter().filter(|(_, area)| !area.is_empty()) {
             let mut place = layout.place(*id, focus);

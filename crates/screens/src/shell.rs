@@ -3,21 +3,21 @@
 //!
 //! A row reads the [`arguments`] of a line, and returns an [`action`]. `app/lines.rs` executes that.
 
-pub mod action;
-pub mod arguments;
+pub(crate) mod action;
+mod arguments;
 pub mod completion;
 pub mod exporting;
-pub mod front_end;
+pub(crate) mod front_end;
 pub mod glossary;
-pub mod help;
-pub mod line;
+pub(crate) mod help;
+pub(crate) mod line;
 mod lookup;
-pub mod rates;
+pub(crate) mod rates;
 mod readers;
-pub mod row;
+pub(crate) mod row;
 pub mod saving;
-pub mod suggestion;
-pub mod tab;
-pub mod table;
+pub(crate) mod suggestion;
+pub(crate) mod tab;
+pub(crate) mod table;
 pub mod timeline_command;
-pub mod usage;
+mod usage;

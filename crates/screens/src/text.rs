@@ -63,42 +63,42 @@ pub fn left(text: &str, columns: usize) -> String {
 }
 
 /// Cuts or pads the text to exactly `columns`, aligned right.
-pub fn right(text: &str, columns: usize) -> String {
+pub(crate) fn right(text: &str, columns: usize) -> String {
     let text = cut(text, columns);
     " ".repeat(columns.saturating_sub(text.width())) + &text
 }
 
 /// Returns a table cell of exactly `columns`, aligned left. Its last column is always blank, so
 /// that the next cell never touches it.
-pub fn cell(text: &str, columns: usize, style: Style) -> Span<'static> {
+pub(crate) fn cell(text: &str, columns: usize, style: Style) -> Span<'static> {
     Span::styled(left(&cut(text, columns.saturating_sub(1)), columns), style)
 }
 
 /// Returns a table cell of exactly `columns`, aligned right. Its first column is always blank.
-pub fn number(text: &str, columns: usize, style: Style) -> Span<'static> {
+pub(crate) fn number(text: &str, columns: usize, style: Style) -> Span<'static> {
     Span::styled(right(&cut(text, columns.saturating_sub(1)), columns), style)
 }
 
 /// Returns a table cell without a blank column: for a mark, the last cell of a row, or a cell
 /// before a [`number`].
-pub fn whole(text: &str, columns: usize, style: Style) -> Span<'static> {
+pub(crate) fn whole(text: &str, columns: usize, style: Style) -> Span<'static> {
     Span::styled(left(text, columns), style)
 }
 
 /// Returns the width of a column that holds these texts and a blank; at least `least`.
-pub fn column<T: AsRef<str>>(texts: impl IntoIterator<Item = T>, least: usize) -> usize {
+pub(crate) fn column<T: AsRef<str>>(texts: impl IntoIterator<Item = T>, least: usize) -> usize {
     let widest = texts.into_iter().map(|text| width(text.as_ref()) + 1).max();
     widest.unwrap_or(0).max(least)
 }
 
 /// Lists the names of replicas.
-pub fn listed(replicas: ReplicaSet) -> String {
+pub(crate) fn listed(replicas: ReplicaSet) -> String {
     replicas.iter().map(|id| id.to_string()).collect::<Vec<_>>().join(" ")
 }
 
 /// Formats a count in fewer than `columns` characters: as thousands or millions if necessary, or as
 /// `+` if even that is too long.
-pub fn brief(count: u64, columns: usize) -> String {
+pub(crate) fn brief(count: u64, columns: usize) -> String {
     let units = [(1, ""), (1_000, "k"), (1_000_000, "M")];
     let known = units.into_iter().filter(|(size, _)| count >= *size || *size == 1);
     let mut texts = known.map(|(size, unit)| format!("{}{unit}", count / size));
@@ -107,17 +107,17 @@ pub fn brief(count: u64, columns: usize) -> String {
 
 /// Returns the attributes that a message carries, such as `seq=2 deps={R4.1}`. Empty if it carries
 /// none.
-pub fn attributes(message: &Message) -> String {
+pub(crate) fn attributes(message: &Message) -> String {
     message.attributes().map(ToString::to_string).unwrap_or_default()
 }
 
 /// Returns the instance of a message or a timer. Empty if it belongs to a change of the members.
-pub fn instance(id: InstanceId) -> String {
+pub(crate) fn instance(id: InstanceId) -> String {
     id.real().map(|id| id.to_string()).unwrap_or_default()
 }
 
 /// Formats a number of microseconds with a unit that keeps it short.
-pub fn micros(micros: u64) -> String {
+pub(crate) fn micros(micros: u64) -> String {
     match micros {
         0..1_000 => format!("{micros}µs"),
         1_000..1_000_000 => format!("{}.{}ms", micros / 1_000, micros / 100 % 10),
@@ -131,14 +131,14 @@ pub(crate) fn seconds_left(left: Duration) -> String {
 }
 
 /// Formats a duration with a unit that keeps it short. The smallest unit is 1 µs.
-pub fn duration(duration: Duration) -> String {
+pub(crate) fn duration(duration: Duration) -> String {
     micros(u64::try_from(duration.as_micros()).unwrap_or(u64::MAX))
 }
 
 /// Shortens a line of the trace to at most `columns`. First it omits words that the rest of the
 /// line implies. If that is not enough, it cuts the line, but keeps its end: the reason in
 /// parentheses, or the name of the message in brackets.
-pub fn trace(line: &str, columns: usize) -> String {
+pub(crate) fn trace(line: &str, columns: usize) -> String {
     let mut line = line.to_owned();
     for replacements in SHORTER {
         if width(&line) <= columns {
@@ -197,7 +197,7 @@ const SHORTER: &[&[(&str, &str)]] = &[
 
 /// Breaks text into lines of at most `columns`: between words, or within a word that is longer than
 /// a line. Removes only control characters and spaces at the breaks.
-pub fn wrap(text: &str, columns: usize) -> Vec<String> {
+pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
     let columns = columns.max(1);
     let mut lines: Vec<String> = Vec::new();
     let (mut line, mut used) = (String::new(), 0);
@@ -233,7 +233,7 @@ pub fn wrap(text: &str, columns: usize) -> Vec<String> {
 
 /// Breaks a line of output like [`wrap`], keeps its indentation, and indents the lines after the
 /// first by two more columns.
-pub fn fold(line: &str, columns: usize) -> Vec<String> {
+pub(crate) fn fold(line: &str, columns: usize) -> Vec<String> {
     let indent = line.chars().take_while(|c| *c == ' ').count();
     if width(line) <= columns || indent + HANGING >= columns / 2 {
         return if width(line) <= columns { vec![cut(line, columns)] } else { wrap(line, columns) };

@@ -39,7 +39,7 @@ impl Theme {
 
     /// Returns the next theme. The first theme follows the last.
     #[must_use]
-    pub fn next(self) -> Self {
+    pub(crate) fn next(self) -> Self {
         let after = Self::ALL.into_iter().skip_while(|theme| *theme != self).nth(1);
         after.unwrap_or(Self::ALL[0])
     }
@@ -92,22 +92,23 @@ impl Theme {
     }
 
     /// Important text.
-    pub fn strong(self) -> Style {
+    #[expect(clippy::unused_self, reason = "every style comes from the theme")]
+    pub(crate) fn strong(self) -> Style {
         Style::new().add_modifier(Modifier::BOLD)
     }
 
     /// The headings of columns.
-    pub fn heading(self) -> Style {
+    pub(crate) fn heading(self) -> Style {
         self.dim()
     }
 
     /// The frame of a pane.
-    pub fn border(self, focused: bool) -> Style {
+    pub(crate) fn border(self, focused: bool) -> Style {
         if focused { self.accent() } else { self.faint() }
     }
 
     /// The title of a pane.
-    pub fn title(self, focused: bool) -> Style {
+    pub(crate) fn title(self, focused: bool) -> Style {
         // A title lies on the frame, whose style it would otherwise keep.
         let plain = Style::new().fg(Color::Reset).remove_modifier(Modifier::DIM);
         if focused { self.accent() } else { plain }.add_modifier(Modifier::BOLD)
@@ -128,7 +129,8 @@ impl Theme {
     }
 
     /// A value that the last step has changed.
-    pub fn changed(self, style: Style) -> Style {
+    #[expect(clippy::unused_self, reason = "every style comes from the theme")]
+    pub(crate) fn changed(self, style: Style) -> Style {
         style.add_modifier(Modifier::BOLD | Modifier::UNDERLINED)
     }
 
@@ -143,7 +145,7 @@ impl Theme {
     }
 
     /// A change of the members.
-    pub fn membership(self) -> Style {
+    pub(crate) fn membership(self) -> Style {
         self.color(ORANGE_OR_INDIGO)
     }
 
@@ -165,7 +167,7 @@ impl Theme {
     }
 
     /// The path on which an instance was committed.
-    pub fn path(self, path: Path) -> Style {
+    pub(crate) fn path(self, path: Path) -> Style {
         match path {
             Path::Fast => self.text(),
             Path::Slow | Path::Recovery => self.notable(),

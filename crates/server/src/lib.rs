@@ -29,45 +29,30 @@
 //! ```
 //!
 //! A replica that listens beyond the loopback interface needs an [`AccessPolicy`], usually with [`Credentials`].
+//!
+//! The names in this introduction keep working in later releases. The rest may change.
 
-// The documentation shows only what a user needs. The other public items serve the packages of this project,
-// and those of a release keep working.
-//
-// The modules in reading order:
-//
-// * `replica` runs one replica. `net` is its gRPC transport, and `admission` decides which peers it
-//   accepts. `storage` keeps its state in files, and `security` issues and checks certificates.
-//   It reports a `version`.
-// * `client` calls a cluster.
-// * `world` gives both their connections, files and random numbers.
-// * `live` is the cluster of a monitor: in this process, or in others.
+#![warn(unreachable_pub)]
 
-#[cfg_attr(doc, doc(hidden))]
+// `replica` runs one replica. `net` is its gRPC transport, and `admission` decides which peers it accepts.
 pub mod admission;
-#[cfg_attr(doc, doc(hidden))]
-pub mod client;
-#[cfg_attr(doc, doc(hidden))]
-pub mod live;
-#[cfg_attr(doc, doc(hidden))]
 pub mod net;
-#[cfg_attr(doc, doc(hidden))]
 pub mod replica;
-#[cfg_attr(doc, doc(hidden))]
+
+// `storage` keeps its state in files, and `security` issues and checks certificates. It reports a `version`.
 pub mod security;
-#[cfg_attr(doc, doc(hidden))]
 pub mod storage;
-#[cfg_attr(doc, doc(hidden))]
 pub mod version;
-#[cfg_attr(doc, doc(hidden))]
+
+// `client` calls a cluster. `world` gives clients and replicas their connections, files and random numbers.
+pub mod client;
 pub mod world;
 
-#[doc(inline)]
+// `live` is the cluster of a monitor: in this process, or in others.
+pub mod live;
+
 pub use self::client::{ClientError, ClusterClient, NamedClient};
-#[doc(inline)]
 pub use self::net::{bounds::Limits, listen::ListenAddress};
-#[doc(inline)]
 pub use self::replica::options::{ClusterOptions, StartError};
-#[doc(inline)]
 pub use self::replica::standalone::Standalone;
-#[doc(inline)]
 pub use self::security::credentials::{AccessPolicy, Credentials, CredentialsError};

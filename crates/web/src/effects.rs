@@ -8,7 +8,7 @@ use epaxos_screens::exporting::Export;
 use epaxos_screens::{App, UiEffect, picture};
 
 /// Performs such an effect, and ignores all others.
-pub fn perform(app: &mut App, effect: UiEffect) {
+pub(crate) fn perform(app: &mut App, effect: UiEffect) {
     match effect {
         UiEffect::Copy(text) => {
             host::copy(&text, &format!("copied {}", counted(text.lines().count().max(1), "line")));

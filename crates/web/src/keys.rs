@@ -3,7 +3,7 @@
 use epaxos_screens::input::{KeyCode, KeyEvent, KeyModifiers};
 
 /// Returns the event for the `key` of a `KeyboardEvent`. `None` if the monitor has no such key.
-pub fn event(key: &str) -> Option<KeyEvent> {
+pub(crate) fn event(key: &str) -> Option<KeyEvent> {
     let code = match key {
         "Enter" => KeyCode::Enter,
         "Escape" => KeyCode::Esc,
@@ -23,7 +23,7 @@ pub fn event(key: &str) -> Option<KeyEvent> {
 }
 
 /// Returns a typed character, and the letter that an English keyboard has at the place that `code` names.
-pub fn position(key: &str, code: &str, shift: bool) -> Option<(char, char)> {
+pub(crate) fn position(key: &str, code: &str, shift: bool) -> Option<(char, char)> {
     let letter: char = code.strip_prefix("Key")?.parse().ok()?;
     Some((key.parse().ok()?, if shift { letter } else { letter.to_ascii_lowercase() }))
 }

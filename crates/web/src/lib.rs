@@ -9,6 +9,8 @@
 //!
 //! The scripts in `page/` pass on the events of the browser, and `host.js` has its clipboard, downloads and storage.
 
+#![warn(unreachable_pub)]
+
 // The modules in reading order: `host`, `keys`, `screen` and `words` speak to the browser. A `run` is an app with
 // its cluster, and `effects` are its downloads and copies. The `monitor` has the runs. `opening`, `progress`
 // and `wins` act on it, and read the `storage`.

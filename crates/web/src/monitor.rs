@@ -19,7 +19,7 @@ use epaxos_screens::{App, MonitorSettings, ScreenEvent, UiEffect};
 /// The size of a cluster, unless a link names another.
 const REPLICAS: usize = 5;
 
-pub struct Monitor {
+pub(crate) struct Monitor {
     own: Run,
     demo: Option<Run>,
     /// The size of the next cluster.
@@ -42,7 +42,7 @@ struct Search {
 }
 
 impl Monitor {
-    pub fn new(settings: MonitorSettings) -> Self {
+    pub(crate) fn new(settings: MonitorSettings) -> Self {
         let own = Run::new(App::new(ClusterConfig::new(REPLICAS), settings));
         let mut monitor = Self {
             own,
@@ -59,34 +59,34 @@ impl Monitor {
     }
 
     /// Returns the app of the user.
-    pub fn app(&self) -> &App {
+    pub(crate) fn app(&self) -> &App {
         &self.own.app
     }
 
-    pub fn app_mut(&mut self) -> &mut App {
+    pub(crate) fn app_mut(&mut self) -> &mut App {
         &mut self.own.app
     }
 
     /// Returns the app on the screen.
-    pub fn shown(&self) -> &App {
+    pub(crate) fn shown(&self) -> &App {
         &self.demo.as_ref().unwrap_or(&self.own).app
     }
 
-    pub fn switches(&self) -> u64 {
+    pub(crate) fn switches(&self) -> u64 {
         self.switches
     }
 
-    pub fn number(&self) -> u32 {
+    pub(crate) fn number(&self) -> u32 {
         self.number
     }
 
     /// Takes over the wins of the other tabs.
-    pub fn load_wins(&mut self) {
+    pub(crate) fn load_wins(&mut self) {
         self.wins.share(&mut self.own.app, self.number);
     }
 
     /// Ends a demo that covers the run. Returns whether there was one.
-    pub fn uncover(&mut self) -> bool {
+    pub(crate) fn uncover(&mut self) -> bool {
         let was_covered = self.demo.is_some();
         if was_covered {
             self.send(ScreenEvent::Paste(String::new()));
@@ -95,7 +95,7 @@ impl Monitor {
     }
 
     /// Ends the demo, and leaves none of its steps in the visitor's run.
-    pub fn discard_demo(&mut self) {
+    pub(crate) fn discard_demo(&mut self) {
         self.uncover();
         if self.own.app.context.is_in_demo() {
             self.perform(vec![UiEffect::Reset]);
@@ -103,13 +103,13 @@ impl Monitor {
     }
 
     /// Shows the visitor's run in place of a demo or a lesson.
-    pub fn show_run(&mut self) {
+    pub(crate) fn show_run(&mut self) {
         self.discard_demo();
         self.call(App::leave_lessons);
     }
 
     /// Shows the live cluster on the stage. A new one takes the place of a recording.
-    pub fn play(&mut self) {
+    pub(crate) fn play(&mut self) {
         self.show_run();
         if !self.own.app.context.timeline.is_live() {
             self.open_cluster(self.replicas);
@@ -123,7 +123,7 @@ impl Monitor {
     }
 
     /// Replaces the run by an empty cluster.
-    pub fn open_cluster(&mut self, replicas: usize) {
+    pub(crate) fn open_cluster(&mut self, replicas: usize) {
         if self.may_discard_run() {
             self.replicas = replicas;
             self.open(ClusterConfig::new(replicas), |app| app);
@@ -133,7 +133,7 @@ impl Monitor {
     }
 
     /// Replaces the run by a recorded one.
-    pub fn open_run(&mut self, name: &str, run: OpenedRun) {
+    pub(crate) fn open_run(&mut self, name: &str, run: OpenedRun) {
         if self.may_discard_run() {
             self.open(run.recorded.run_tree.config().clone(), |app| app.with_opened_run(name, run));
         }
@@ -163,7 +163,7 @@ impl Monitor {
     }
 
     /// Makes an earlier run that of the user again. Returns false if it is gone.
-    pub fn restore(&mut self, number: u32) -> bool {
+    pub(crate) fn restore(&mut self, number: u32) -> bool {
         if let Some(mut run) = self.replaced.remove(&number) {
             self.hand_over(&mut run.app);
             self.replace(number, run);
@@ -197,19 +197,19 @@ impl Monitor {
     }
 
     /// Ends the demo, as any key does, and calls the app.
-    pub fn call<T>(&mut self, call: impl FnOnce(&mut App) -> T) -> T {
+    pub(crate) fn call<T>(&mut self, call: impl FnOnce(&mut App) -> T) -> T {
         self.send(ScreenEvent::Paste(String::new()));
         self.call_shown(call)
     }
 
     /// Calls the app on the screen, and performs its effects.
-    pub fn call_shown<T>(&mut self, call: impl FnOnce(&mut App) -> T) -> T {
+    pub(crate) fn call_shown<T>(&mut self, call: impl FnOnce(&mut App) -> T) -> T {
         let result = call(self.demo.as_mut().unwrap_or(&mut self.own).app_now());
         self.send(ScreenEvent::Frame);
         result
     }
 
-    pub fn change_settings(&mut self, change: impl Fn(&mut MonitorSettings)) {
+    pub(crate) fn change_settings(&mut self, change: impl Fn(&mut MonitorSettings)) {
         for run in self.demo.iter_mut().chain([&mut self.own]) {
             change(&mut run.app.context.settings);
         }
@@ -217,18 +217,18 @@ impl Monitor {
     }
 
     /// Shows a message. The sentences of the demo would hide it.
-    pub fn notify(&mut self, message: String, severity: Severity) {
+    pub(crate) fn notify(&mut self, message: String, severity: Severity) {
         self.call(|app| app.context.notify(message, severity));
     }
 
-    pub fn show_error(&mut self, result: Result<(), String>) {
+    pub(crate) fn show_error(&mut self, result: Result<(), String>) {
         if let Err(sentence) = result {
             self.notify(sentence, Severity::Bad);
         }
     }
 
     /// Processes an event. An input ends or pauses a demo that covers the run.
-    pub fn send(&mut self, event: ScreenEvent) {
+    pub(crate) fn send(&mut self, event: ScreenEvent) {
         let event = match &mut self.demo {
             None => Some(event),
             Some(demo) if demo.app.pauses_demo(&event) => {
@@ -249,7 +249,7 @@ impl Monitor {
         self.perform(effects.unwrap_or_default());
     }
 
-    pub fn advance(&mut self, elapsed: Duration) {
+    pub(crate) fn advance(&mut self, elapsed: Duration) {
         if let Some(demo) = &mut self.demo {
             demo.advance(elapsed);
         }
@@ -261,7 +261,7 @@ impl Monitor {
     }
 
     /// Does a slice of the app's job, or of the search. Returns false if there is neither.
-    pub fn work(&mut self) -> bool {
+    pub(crate) fn work(&mut self) -> bool {
         if self.own.app.context.has_job() {
             self.send(ScreenEvent::ContinueJob);
             return true;

@@ -13,7 +13,7 @@ use epaxos_screens::App;
 use epaxos_screens::context::Severity;
 
 /// Plays the demo on the stage. If the cluster is empty, it plays there, and the visitor can take it over.
-pub fn start_demo(monitor: &mut Monitor) {
+pub(crate) fn start_demo(monitor: &mut Monitor) {
     monitor.show_run();
     let app = monitor.app();
     let cx = &app.context;
@@ -27,7 +27,7 @@ pub fn start_demo(monitor: &mut Monitor) {
     }
 }
 
-pub fn open_link(monitor: &mut Monitor, fragment: &str) -> Result<(), String> {
+pub(crate) fn open_link(monitor: &mut Monitor, fragment: &str) -> Result<(), String> {
     let link = Link::parse(fragment)?;
     monitor.discard_demo();
     match (link, LinkedLesson::of(fragment)) {
@@ -51,7 +51,7 @@ pub fn open_link(monitor: &mut Monitor, fragment: &str) -> Result<(), String> {
 }
 
 /// Like [`open_link`], but the visitor's run stays as it is, also if it is a recording.
-pub fn return_to(monitor: &mut Monitor, place: &str) -> Result<(), String> {
+pub(crate) fn return_to(monitor: &mut Monitor, place: &str) -> Result<(), String> {
     if Link::parse(place)? != Link::Play {
         return open_link(monitor, place);
     }
@@ -83,7 +83,7 @@ fn open_lesson(monitor: &mut Monitor, lesson: &LinkedLesson) -> Result<(), Strin
 }
 
 /// Opens a recording, a token, a link, a lesson or a challenge. The content tells which one a file is.
-pub fn open_file(monitor: &mut Monitor, file: &str, text: &str) -> Result<(), String> {
+pub(crate) fn open_file(monitor: &mut Monitor, file: &str, text: &str) -> Result<(), String> {
     if Link::is_one(text) && LinkedLesson::of(text).is_some() {
         open_link(monitor, text)?;
     } else if OpenedRun::is_one(text) {
@@ -113,7 +113,7 @@ fn warn(monitor: &mut Monitor, file: &str, lesson: Option<&Lesson>) {
 }
 
 /// Lists a lesson, in place of an earlier one with the same name. Returns its index.
-pub fn add_lesson(monitor: &mut Monitor, file: &str, text: &str) -> Result<usize, String> {
+pub(crate) fn add_lesson(monitor: &mut Monitor, file: &str, text: &str) -> Result<usize, String> {
     let lesson = Lesson::parse(text).map_err(|error| format!("{}: {error}", shown::name(file)))?;
     check_length(file, &lesson)?;
     let entry = (name_of(file), lesson.with_fitting_rules());
@@ -124,7 +124,11 @@ pub fn add_lesson(monitor: &mut Monitor, file: &str, text: &str) -> Result<usize
 }
 
 /// Lists a challenge, in place of an earlier one with the same name. Returns that name.
-pub fn add_challenge(monitor: &mut Monitor, file: &str, text: &str) -> Result<String, String> {
+pub(crate) fn add_challenge(
+    monitor: &mut Monitor,
+    file: &str,
+    text: &str,
+) -> Result<String, String> {
     let parsed = Challenge::parse(text);
     let challenge = parsed.map_err(|error| format!("{}: {error}", shown::name(file)))?;
     check_length(file, challenge.opening())?;

@@ -12,7 +12,7 @@ use epaxos_screens::context::{LessonProgress, Severity};
 type ByTitle = BTreeMap<String, LessonProgress>;
 
 #[derive(Default)]
-pub struct Progress {
+pub(crate) struct Progress {
     /// The storage as this tab has last seen it.
     json: Option<String>,
     /// The progress of all tabs.
@@ -23,7 +23,7 @@ pub struct Progress {
 
 impl Progress {
     /// Stores the changes of this tab, and shows those of the others. Damaged storage stays as it is.
-    pub fn exchange(&mut self, monitor: &mut Monitor) {
+    pub(crate) fn exchange(&mut self, monitor: &mut Monitor) {
         let json = host::load("progress");
         let now = &monitor.app().context.settings.lessons;
         if json == self.json && *now == self.own {

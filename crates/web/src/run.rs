@@ -8,7 +8,7 @@ use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::sim::cluster::paced::PacedCluster;
 use epaxos_screens::{App, ScreenEvent, UiEffect};
 
-pub struct Run {
+pub(crate) struct Run {
     pub app: App,
     /// `None` for a recording.
     cluster: Option<PacedCluster>,
@@ -18,23 +18,23 @@ pub struct Run {
 
 impl Run {
     /// Creates a run without a cluster.
-    pub fn new(app: App) -> Self {
+    pub(crate) fn new(app: App) -> Self {
         Self { app, cluster: None, clock: Duration::ZERO, last_tick: None }
     }
 
     /// Replaces the cluster by an empty one in slow motion.
-    pub fn start_cluster(&mut self, config: ClusterConfig) {
+    pub(crate) fn start_cluster(&mut self, config: ClusterConfig) {
         self.cluster = Some(PacedCluster::new(config, first_conditions()));
     }
 
     /// Returns the app, with its clock set.
-    pub fn app_now(&mut self) -> &mut App {
+    pub(crate) fn app_now(&mut self) -> &mut App {
         self.app.context.clock = Some(self.clock);
         &mut self.app
     }
 
     /// Gives an event to the app. Returns its effects, except the requests to the cluster.
-    pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
+    pub(crate) fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
         let mut others = Vec::new();
         for effect in self.app_now().update(event) {
             match (effect, &mut self.cluster) {
@@ -46,7 +46,7 @@ impl Run {
     }
 
     /// Lets time pass. Returns the same effects as [`Run::update`].
-    pub fn advance(&mut self, elapsed: Duration) -> Vec<UiEffect> {
+    pub(crate) fn advance(&mut self, elapsed: Duration) -> Vec<UiEffect> {
         self.clock += elapsed;
         let reports = self.cluster.as_mut().map(|cluster| cluster.advance(elapsed));
         let reports = reports.filter(|reports| !reports.is_empty()).map(ScreenEvent::Reports);
@@ -62,7 +62,7 @@ impl Run {
 }
 
 /// Returns the conditions of a new cluster.
-pub fn first_conditions() -> NetworkConditions {
+pub(crate) fn first_conditions() -> NetworkConditions {
     NetworkConditions { slow: SlowMotion::USUAL, ..NetworkConditions::default() }
 }
 

@@ -9,7 +9,7 @@ use epaxos_screens::{App, Theme, picture, text};
 
 /// The cells that the document shows.
 #[derive(Default)]
-pub struct Screen {
+pub(crate) struct Screen {
     cells: Buffer,
     parts: Vec<(&'static str, Rect)>,
     theme: Theme,
@@ -17,7 +17,7 @@ pub struct Screen {
 
 impl Screen {
     /// Takes the cells of an app, and returns its parts in reading order. A row that has not changed is `null`.
-    pub fn draw(&mut self, cells: Buffer, app: &App) -> Value {
+    pub(crate) fn draw(&mut self, cells: Buffer, app: &App) -> Value {
         let now = Self { cells, parts: parts_of(app), theme: app.context.theme() };
         let before = std::mem::replace(self, now);
         let is_alike = before.parts == self.parts && before.theme == self.theme;
@@ -38,7 +38,7 @@ impl Screen {
 }
 
 /// Returns an area as the scripts take it.
-pub fn place(area: Rect) -> Value {
+pub(crate) fn place(area: Rect) -> Value {
     json!([area.x, area.y, area.width, area.height])
 }
 

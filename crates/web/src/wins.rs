@@ -5,7 +5,7 @@ use epaxos_screens::context::Severity;
 use epaxos_screens::{App, Wins};
 
 #[derive(Default)]
-pub struct StoredWins {
+pub(crate) struct StoredWins {
     /// The storage as this tab has last seen it, and the number of the run that has received the wins.
     seen: (Option<String>, u32),
     /// The wins of all tabs. They last for the visit even if the browser stores nothing.
@@ -14,7 +14,7 @@ pub struct StoredWins {
 
 impl StoredWins {
     /// Gives the wins of all tabs to the app of the run with this number, unless it has them.
-    pub fn share(&mut self, app: &mut App, run: u32) {
+    pub(crate) fn share(&mut self, app: &mut App, run: u32) {
         let now = (host::load("wins"), run);
         if now != self.seen {
             // The next win or `hand in` reports damaged storage.
@@ -25,7 +25,7 @@ impl StoredWins {
     }
 
     /// Stores the new wins of this tab. Damaged storage stays as it is.
-    pub fn store(&mut self, app: &mut App, new: Wins) {
+    pub(crate) fn store(&mut self, app: &mut App, new: Wins) {
         let stored = load().map(|wins| self.all.add(wins));
         self.all.add(new);
         match stored {
@@ -41,7 +41,7 @@ impl StoredWins {
 }
 
 /// Shows and downloads the wins of all tabs. Returns their text.
-pub fn hand_in(app: &mut App) -> Option<String> {
+pub(crate) fn hand_in(app: &mut App) -> Option<String> {
     let stored = load().map(|wins| wins.at_address(&host::address()));
     app.hand_in(stored, |text| {
         host::download(FILE, text, &format!("downloading {FILE}"));

@@ -10,7 +10,7 @@ use epaxos_screens::{App, Theme, picture};
 
 /// All that the document shows, except the cells.
 #[derive(PartialEq)]
-pub struct Words {
+pub(crate) struct Words {
     outline: Outline,
     in_panes: Vec<Offer>,
     theme: Theme,
@@ -18,13 +18,13 @@ pub struct Words {
 
 impl Words {
     /// Returns those of an app that was just drawn.
-    pub fn of(app: &App) -> Self {
+    pub(crate) fn of(app: &App) -> Self {
         let (outline, in_panes) = Outline::of(app);
         Self { outline, in_panes, theme: app.context.theme() }
     }
 
     /// Returns the offer of a button, unless the screen has withdrawn it.
-    pub fn offer(&self, region: Region, button: &str) -> Option<&Offer> {
+    pub(crate) fn offer(&self, region: Region, button: &str) -> Option<&Offer> {
         let is_meant = |offer: &&Offer| id(offer) == button;
         match self.outline.regions.iter().find(|(own, _)| *own == region) {
             Some((_, blocks)) => blocks.iter().flat_map(Block::controls).find(is_meant),
@@ -32,7 +32,7 @@ impl Words {
         }
     }
 
-    pub fn describe(&self) -> Value {
+    pub(crate) fn describe(&self) -> Value {
         let Outline { regions, field, focus, has_panes, .. } = &self.outline;
         let region = |(region, blocks): &(Region, Vec<Block>)| {
             (name(*region).to_owned(), blocks.iter().map(|block| self.block(block)).collect())

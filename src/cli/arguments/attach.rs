@@ -13,7 +13,7 @@ use crate::cli::arguments::tls::TlsArguments;
 
 /// The arguments of `attach`.
 #[derive(Clone, Debug, Args)]
-pub struct AttachArguments {
+pub(crate) struct AttachArguments {
     /// Read the addresses of the replicas from FILE
     #[arg(long, value_name = "FILE", default_value = "config.json")]
     pub config: PathBuf,
@@ -47,7 +47,7 @@ pub struct AttachArguments {
 }
 
 /// The examples in the help of `attach`.
-pub const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   epaxos-tui attach --config config.json
   epaxos-tui attach --config config.json --read-only

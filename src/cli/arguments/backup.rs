@@ -13,7 +13,7 @@ use crate::cli::arguments::tls::TlsArguments;
 
 /// The arguments of `backup`.
 #[derive(Debug, Args)]
-pub struct BackupArguments {
+pub(crate) struct BackupArguments {
     /// New file for the backup, a pipe, or - for standard output
     pub file: PathBuf,
     /// Copy the running cluster whose addresses are in FILE
@@ -35,7 +35,7 @@ pub struct BackupArguments {
 
 /// The arguments of `restore`.
 #[derive(Debug, Args)]
-pub struct RestoreArguments {
+pub(crate) struct RestoreArguments {
     /// File of the backup, or - for standard input
     pub file: PathBuf,
     /// Read the addresses of the new cluster from FILE
@@ -53,14 +53,14 @@ pub struct RestoreArguments {
 }
 
 /// The end of the help text of `backup`.
-pub const BACKUP_EXAMPLES: &str = "\
+pub(crate) const BACKUP_EXAMPLES: &str = "\
 Examples:
   epaxos-tui backup monday.backup --config config.json
   epaxos-tui backup last.backup --data data/replica-0
   epaxos-tui backup - | gzip > monday.gz";
 
 /// The end of the help text of `restore`.
-pub const RESTORE_EXAMPLES: &str = "\
+pub(crate) const RESTORE_EXAMPLES: &str = "\
 Examples:
   epaxos-tui restore monday.backup --config config.json --id 0 --data new
   zcat monday.gz | epaxos-tui restore - --config config.json --id 0 --data new";

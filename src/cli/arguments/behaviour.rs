@@ -21,7 +21,7 @@ use epaxos_protocol::round_trips::QuorumOrder;
 /// The options of a replica.
 #[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each one is a switch")]
-pub struct Behaviour {
+pub(crate) struct Behaviour {
     /// Send each request to all replicas, not only to as many as a quorum needs
     #[arg(long, help_heading = "Cluster")]
     pub no_thrifty: bool,
@@ -92,11 +92,11 @@ pub struct Behaviour {
 
 /// The value of `--hold-after`. `None` stands for `never`.
 #[derive(Clone, Copy, Debug)]
-pub struct HoldAfter(Option<NonZeroU64>);
+pub(crate) struct HoldAfter(Option<NonZeroU64>);
 
 impl Behaviour {
     /// Returns the limit of `--hold-after`, or else `default`.
-    pub fn hold_after(&self, default: Option<NonZeroU64>) -> Option<NonZeroU64> {
+    pub(crate) fn hold_after(&self, default: Option<NonZeroU64>) -> Option<NonZeroU64> {
         self.hold_after.map_or(default, |HoldAfter(limit)| limit)
     }
 }
@@ -126,7 +126,7 @@ fn parse_panic_at(text: &str) -> Result<(ReplicaId, Key), String> {
 
 /// The time after which a replica recovers an undecided instance of another replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RecoverAfter {
+pub(crate) enum RecoverAfter {
     /// Recover after this time.
     Time(Duration),
     /// Never recover.
@@ -144,7 +144,7 @@ fn parse_recover_after(text: &str) -> Result<RecoverAfter, String> {
 
 /// The moment at which clients receive their answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum ReplyOnArgument {
+pub(crate) enum ReplyOnArgument {
     /// After the execution of the command
     Execute,
     /// Writes after their commit; conflicting commands are then not linearizable
@@ -153,7 +153,7 @@ pub enum ReplyOnArgument {
 
 impl ReplyOnArgument {
     /// Returns the value as typed on the command line.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Execute => "execute",
             Self::Commit => "commit",

@@ -12,7 +12,7 @@ use crate::cli::arguments::tls::TlsArguments;
 /// The arguments of `bench`.
 #[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each one is a switch")]
-pub struct BenchArguments {
+pub(crate) struct BenchArguments {
     /// Start N replicas, or use the first N of --config: 3, 5, 7 or 9 [default: 3, or all]
     #[arg(long, value_name = "N", value_parser = KnownValues::new(parse_cluster_size, SIZES), hide_possible_values = true, help_heading = "Cluster")]
     pub replicas: Option<usize>,
@@ -89,7 +89,7 @@ pub struct BenchArguments {
 
 /// The kind of gRPC call that clients use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum CallKindArgument {
+pub(crate) enum CallKindArgument {
     /// One call per command
     Unary,
     /// One stream per client
@@ -121,7 +121,7 @@ fn parse_in(text: &str, range: std::ops::RangeInclusive<f64>) -> Option<f64> {
 }
 
 /// The examples and exit status in the help text.
-pub const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   epaxos-tui bench                           measure three replicas with 100 commands in flight
   epaxos-tui bench --replicas 5 --in-flight 5000 --compare-transport

@@ -10,7 +10,7 @@ use epaxos_server::security::identity::is_name;
 
 /// The arguments of `certs`.
 #[derive(Clone, Debug, Args)]
-pub struct CertsArguments {
+pub(crate) struct CertsArguments {
     /// Folder for the certificates and keys
     #[arg(value_hint = ValueHint::DirPath)]
     pub folder: PathBuf,
@@ -47,7 +47,7 @@ fn parse_name(text: &str) -> Result<String, String> {
 }
 
 /// The examples in the help text.
-pub const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   epaxos-tui certs certs --config config.json            create an authority and all certificates
   epaxos-tui certs certs --client ann                    issue a certificate for the client ann

@@ -8,7 +8,7 @@ use clap::{ArgGroup, Args, ValueHint};
 /// The submissions of a class, and the files with their points.
 #[derive(Clone, Debug, Args)]
 #[command(group(ArgGroup::new("class").args(["submission", "submissions"]).multiple(true).conflicts_with("replicas")))]
-pub struct ClassArguments {
+pub(crate) struct ClassArguments {
     /// Grade the replicas that COMMAND starts, under this name
     ///
     /// Repeat the option for several submissions. COMMAND has the same placeholders as for --start.
@@ -34,14 +34,14 @@ pub struct ClassArguments {
 
 impl ClassArguments {
     /// Returns whether the arguments name any submissions.
-    pub fn is_given(&self) -> bool {
+    pub(crate) fn is_given(&self) -> bool {
         !self.submission.is_empty() || self.submissions.is_some()
     }
 }
 
 /// A submission on the command line: its name, and the command that starts a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NamedCommand {
+pub(crate) struct NamedCommand {
     /// The name.
     pub name: String,
     /// The command.

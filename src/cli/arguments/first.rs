@@ -6,7 +6,7 @@ use crate::cli::arguments::known::{KnownValues, SIZES, parse_cluster_size};
 
 /// The option `--replicas` of a command that takes its cluster from `--config`.
 #[derive(Clone, Copy, Debug, Args)]
-pub struct FirstReplicas {
+pub(crate) struct FirstReplicas {
     /// Use the first N addresses of --config: 3, 5, 7 or 9 [default: its field n, or all]
     #[arg(long, value_name = "N", value_parser = KnownValues::new(parse_cluster_size, SIZES), hide_possible_values = true)]
     pub replicas: Option<usize>,

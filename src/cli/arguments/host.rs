@@ -12,7 +12,7 @@ use epaxos_server::security::credentials::AccessPolicy;
 
 /// The addresses at which a replica accepts connections, and from whom.
 #[derive(Debug, Args)]
-pub struct HostArguments {
+pub(crate) struct HostArguments {
     /// Listen at ADDRESS, such as 9000 or 10.0.0.7:9000 [default: the endpoint in --config]
     #[arg(long, value_name = "ADDRESS", help_heading = "Host")]
     pub listen: Option<ListenAddress>,
@@ -35,7 +35,7 @@ impl HostArguments {
     /// Returns the connection of replica `id` to its collector, if the option or the environment names
     /// one. Call this on a runtime.
     #[cfg(feature = "otlp")]
-    pub fn exporter(&self, id: ReplicaId) -> anyhow::Result<Option<OtlpExporter>> {
+    pub(crate) fn exporter(&self, id: ReplicaId) -> anyhow::Result<Option<OtlpExporter>> {
         let variable = || std::env::var("OTEL_EXPORTER_OTLP_ENDPOINT").ok();
         let address = self.otlp.clone().or_else(variable).filter(|address| !address.is_empty());
         let exporter = address.map(|address| OtlpExporter::new(id, &address)).transpose();
@@ -43,7 +43,7 @@ impl HostArguments {
     }
 
     /// Returns who may connect to the replica.
-    pub fn access(&self) -> anyhow::Result<AccessPolicy> {
+    pub(crate) fn access(&self) -> anyhow::Result<AccessPolicy> {
         Ok(match self.tls.credentials()? {
             Some(credentials) => AccessPolicy::Certificates(credentials),
             None if self.insecure => AccessPolicy::Everyone,
@@ -54,7 +54,7 @@ impl HostArguments {
 
 /// The number of a replica, or where to find it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReplicaArgument {
+pub(crate) enum ReplicaArgument {
     /// This number.
     Number(u8),
     /// The number at the end of the host name.
@@ -62,7 +62,7 @@ pub enum ReplicaArgument {
 }
 
 /// Parses the number of a replica, or `auto`.
-pub fn parse_replica(text: &str) -> Result<ReplicaArgument, String> {
+pub(crate) fn parse_replica(text: &str) -> Result<ReplicaArgument, String> {
     match text {
         "auto" => Ok(ReplicaArgument::Auto),
         text => match text.parse() {
@@ -74,7 +74,7 @@ pub fn parse_replica(text: &str) -> Result<ReplicaArgument, String> {
 
 impl ReplicaArgument {
     /// Returns the number of the replica. The configuration lists `replicas` replicas.
-    pub fn resolve(self, replicas: usize) -> Result<ReplicaId, UsageError> {
+    pub(crate) fn resolve(self, replicas: usize) -> Result<ReplicaId, UsageError> {
         let host = rustix::system::uname();
         self.resolve_on(&host.nodename().to_string_lossy(), replicas)
     }

@@ -13,14 +13,14 @@ use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// A parser that behaves like `P` and also lists known values.
 #[derive(Clone, Debug)]
-pub struct KnownValues<P> {
+pub(crate) struct KnownValues<P> {
     parser: P,
     values: Vec<&'static str>,
 }
 
 impl<P> KnownValues<P> {
     /// Creates a parser that behaves like `parser` and lists `values`.
-    pub fn new(parser: P, values: impl IntoIterator<Item = &'static str>) -> Self {
+    pub(crate) fn new(parser: P, values: impl IntoIterator<Item = &'static str>) -> Self {
         Self { parser, values: values.into_iter().collect() }
     }
 }
@@ -48,17 +48,17 @@ fn lessons() -> impl Iterator<Item = &'static str> {
 }
 
 /// Returns the names of the lessons and of the challenges.
-pub fn lessons_and_challenges() -> impl Iterator<Item = &'static str> {
+pub(crate) fn lessons_and_challenges() -> impl Iterator<Item = &'static str> {
     lessons().chain(CHALLENGES.iter().map(|challenge| challenge.name))
 }
 
 /// Returns the names of the suites and of the lessons.
-pub fn scenarios() -> impl Iterator<Item = &'static str> {
+pub(crate) fn scenarios() -> impl Iterator<Item = &'static str> {
     SUITES.iter().map(|suite| suite.name).chain(lessons())
 }
 
 /// Parses the size of a cluster.
-pub fn parse_cluster_size(text: &str) -> Result<usize, String> {
+pub(crate) fn parse_cluster_size(text: &str) -> Result<usize, String> {
     match text.parse() {
         Ok(size) if CLUSTER_SIZES.contains(&size) => Ok(size),
         _ => Err("a cluster has 3, 5, 7 or 9 replicas".to_owned()),
@@ -66,10 +66,10 @@ pub fn parse_cluster_size(text: &str) -> Result<usize, String> {
 }
 
 /// The valid sizes of a cluster.
-pub const SIZES: [&str; 4] = ["3", "5", "7", "9"];
+pub(crate) const SIZES: [&str; 4] = ["3", "5", "7", "9"];
 
 /// The export formats, each with the `=` that separates it from the file.
-pub const EXPORTS: [&str; 8] =
+pub(crate) const EXPORTS: [&str; 8] =
     ["shiviz=", "mermaid=", "dot=", "svg=", "csv=", "html=", "space-time=", "history="];
 
 #[cfg(test)]

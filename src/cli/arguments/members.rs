@@ -13,7 +13,7 @@ use epaxos_protocol::id::ReplicaId;
 /// The arguments of `members`. Each option may stand before or after the change.
 #[derive(Debug, Args)]
 #[command(mut_args(|option| option.global(true)))]
-pub struct MembersArguments {
+pub(crate) struct MembersArguments {
     /// Find the cluster at the addresses in FILE [default: config.json; for apply, its own file]
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
@@ -36,7 +36,7 @@ pub struct MembersArguments {
 
 /// A change of the members.
 #[derive(Debug, Subcommand)]
-pub enum ChangeArguments {
+pub(crate) enum ChangeArguments {
     /// Admit the process that 'replica --join' has started in the place of a member
     Replace {
         /// Member to replace, such as R2 or 2
@@ -51,7 +51,7 @@ pub enum ChangeArguments {
 }
 
 /// The end of the help text.
-pub const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   epaxos-tui members --config config.json               list the members
   epaxos-tui members replace R2 --config config.json    after a lost disk

@@ -13,7 +13,7 @@ use epaxos_core::timeline::branch_format::BranchFormat;
 
 /// The output files of a run.
 #[derive(Clone, Debug, Default, Args)]
-pub struct OutputArguments {
+pub(crate) struct OutputArguments {
     /// Record the run in a new FILE for 'epaxos-tui replay'
     #[arg(long, value_name = "FILE", help_heading = "Recording")]
     pub record: Option<PathBuf>,
@@ -30,7 +30,7 @@ pub struct OutputArguments {
 
 /// A format and the file to export to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ExportArgument {
+pub(crate) struct ExportArgument {
     /// The format of the file.
     pub format: Format,
     /// The path of the file.
@@ -39,7 +39,7 @@ pub struct ExportArgument {
 
 /// Parses `FORMAT=FILE`.
 #[expect(clippy::needless_pass_by_value, reason = "clap passes the value")]
-pub fn parse_export(text: OsString) -> Result<ExportArgument, String> {
+pub(crate) fn parse_export(text: OsString) -> Result<ExportArgument, String> {
     let expected = "expected a format and a file, such as mermaid=run.mmd";
     let bytes = text.as_bytes();
     let sign = bytes.iter().position(|byte| *byte == b'=').ok_or(expected)?;

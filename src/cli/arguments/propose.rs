@@ -13,7 +13,7 @@ use epaxos_protocol::command::RequestId;
 /// The arguments of `propose`. Each option may stand before or after the operation.
 #[derive(Debug, Args)]
 #[command(mut_args(|option| option.global(true)))]
-pub struct ProposeArguments {
+pub(crate) struct ProposeArguments {
     /// Read the addresses of the replicas from FILE
     #[arg(long, value_name = "FILE", default_value = "config.json")]
     pub config: PathBuf,
@@ -48,7 +48,7 @@ pub struct ProposeArguments {
 
 /// An operation on the key-value store.
 #[derive(Debug, Subcommand)]
-pub enum OperationArguments {
+pub(crate) enum OperationArguments {
     /// Set a key to a value
     Put {
         /// Key
@@ -100,7 +100,7 @@ pub enum OperationArguments {
 
 /// The arguments of `propose cas`.
 #[derive(Debug, Args)]
-pub struct SwapArguments {
+pub(crate) struct SwapArguments {
     /// Expect that the key has no value
     #[arg(long, conflicts_with = "delete")]
     pub absent: bool,
@@ -120,7 +120,7 @@ fn parse_replica(text: &str) -> Result<u8, &'static str> {
 }
 
 /// Parses the time limit of a call.
-pub fn parse_timeout(text: &str) -> Result<Duration, String> {
+pub(crate) fn parse_timeout(text: &str) -> Result<Duration, String> {
     let time = humantime::parse_duration(text).map_err(|error| error.to_string())?;
     let is_valid = (Duration::from_millis(1)..=Duration::from_hours(24)).contains(&time);
     is_valid.then_some(time).ok_or_else(|| "expected a time from 1ms to 24h".to_owned())
@@ -148,7 +148,7 @@ Examples:
   epaxos-tui propose txn if a = 10 and b = 0 then put a 7 and put b 3 else get a and get b";
 
 /// The end of the help text.
-pub const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   epaxos-tui propose --config config.json --at 2 put x 1
   epaxos-tui propose --config config.json --round-robin --count 10 get x

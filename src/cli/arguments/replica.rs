@@ -12,7 +12,7 @@ use crate::cli::arguments::size::Size;
 
 /// The arguments of `replica`.
 #[derive(Debug, Args)]
-pub struct ReplicaArguments {
+pub(crate) struct ReplicaArguments {
     /// Run the replica with this number, from 0; auto takes it from the end of the host name
     #[arg(long, value_name = "ID|auto", value_parser = KnownValues::new(parse_replica, ["auto"]), hide_possible_values = true)]
     pub id: ReplicaArgument,

@@ -7,7 +7,7 @@ use clap::{Arg, Args, ValueEnum};
 /// The options of the monitor's screen.
 #[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each one is an independent switch")]
-pub struct ScreenArguments {
+pub(crate) struct ScreenArguments {
     /// Draw with ASCII characters only
     #[arg(long, help_heading = "Screen")]
     pub ascii: bool,
@@ -44,13 +44,13 @@ pub struct ScreenArguments {
 }
 
 /// Hides an option in the help if it is one of the screen, for a command that rarely opens one.
-pub fn hidden(option: Arg) -> Arg {
+pub(crate) fn hidden(option: Arg) -> Arg {
     if option.get_help_heading() == Some("Screen") { option.hide(true) } else { option }
 }
 
 /// A colour theme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum ThemeArgument {
+pub(crate) enum ThemeArgument {
     /// For dark backgrounds
     Dark,
     /// For light backgrounds

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 /// A size in bytes, with or without a unit: `65536`, `64KiB`, `4MiB`, `2GiB`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Size(pub u64);
+pub(crate) struct Size(pub u64);
 
 /// The units, largest first, each with the binary logarithm of its factor.
 const UNITS: [(&str, u32); 3] = [("GiB", 30), ("MiB", 20), ("KiB", 10)];

@@ -11,7 +11,7 @@ use crate::cli::arguments::tls::TlsArguments;
 
 /// The arguments of `status`.
 #[derive(Debug, Args)]
-pub struct StatusArguments {
+pub(crate) struct StatusArguments {
     /// Read the addresses of the replicas from FILE
     #[arg(long, value_name = "FILE", default_value = "config.json")]
     pub config: PathBuf,
@@ -30,7 +30,7 @@ pub struct StatusArguments {
 }
 
 /// The end of the help text.
-pub const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   epaxos-tui status --config config.json
 

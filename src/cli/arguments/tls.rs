@@ -9,7 +9,7 @@ use epaxos_server::security::credentials::Credentials;
 
 /// The options for TLS.
 #[derive(Clone, Debug, Args)]
-pub struct TlsArguments {
+pub(crate) struct TlsArguments {
     /// Use TLS, and trust only certificates of the authority in FILE
     #[arg(id = "tls-ca", long = "tls-ca", value_name = "FILE", requires_all = ["tls-cert", "tls-key"], help_heading = "Security")]
     pub ca: Option<PathBuf>,
@@ -35,7 +35,7 @@ pub struct TlsArguments {
 
 impl TlsArguments {
     /// Reads the credentials. Returns `None` without these options.
-    pub fn credentials(&self) -> anyhow::Result<Option<Credentials>> {
+    pub(crate) fn credentials(&self) -> anyhow::Result<Option<Credentials>> {
         let Self { ca: Some(authority), cert: Some(certificate), key: Some(key) } = self else {
             return Ok(None);
         };

@@ -22,21 +22,21 @@ use epaxos_server::security::credentials::Credentials;
 
 /// Where a backup goes.
 #[derive(Clone, Copy)]
-pub enum Target<'a> {
+pub(crate) enum Target<'a> {
     File(&'a File),
     /// It takes no byte back.
     Stream(&'a File),
 }
 
 impl<'a> Target<'a> {
-    pub fn file(self) -> &'a File {
+    pub(crate) fn file(self) -> &'a File {
         let (Self::File(file) | Self::Stream(file)) = self;
         file
     }
 }
 
 /// Writes a backup, and verifies it if it is in a file. Returns its header and its sender.
-pub fn from_cluster(
+pub(crate) fn from_cluster(
     arguments: &BackupArguments,
     target: Target<'_>,
     progress: &Progress,

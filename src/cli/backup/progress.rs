@@ -9,30 +9,30 @@ use crate::cli::terminal;
 use crate::files::streams;
 
 /// Shows the progress of work that a signal may end. Dropping it removes the bar.
-pub struct Progress {
+pub(crate) struct Progress {
     bar: ProgressBar,
     pub interrupt: Interrupt,
 }
 
 impl Progress {
-    pub fn new() -> anyhow::Result<Self> {
+    pub(crate) fn new() -> anyhow::Result<Self> {
         Ok(Self { bar: terminal::progress_bar()?, interrupt: Interrupt::listen()? })
     }
 
     /// Begins a stage with this number of steps.
-    pub fn begin(&self, stage: String, steps: u64) {
+    pub(crate) fn begin(&self, stage: String, steps: u64) {
         self.bar.reset();
         self.bar.set_length(steps);
         self.bar.set_message(stage);
     }
 
     /// Counts steps. Fails if the work must end.
-    pub fn advance(&self, steps: u64) -> Result<(), Interrupted> {
+    pub(crate) fn advance(&self, steps: u64) -> Result<(), Interrupted> {
         self.bar.inc(steps);
         self.interrupt.check()
     }
 
-    pub fn warn(&self, text: &str) {
+    pub(crate) fn warn(&self, text: &str) {
         self.bar.suspend(|| writeln!(streams::stderr(), "epaxos-tui: warning: {text}").ok());
     }
 }

@@ -26,7 +26,7 @@ use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
 
 /// Runs all submissions through all scenarios, and prints and writes the gradebook.
-pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
+pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     let interrupt = Interrupt::listen_and(kill_all)?;
     let room = Room::default();
     let class = Arc::new(read_class(arguments, &room)?);

@@ -16,7 +16,7 @@ use epaxos_protocol::id::InstanceId;
 use epaxos_screens::FailedTest;
 
 /// Pauses the replicas that have failed a scenario, and shows them.
-pub fn watch(
+pub(crate) fn watch(
     screen: &ScreenArguments,
     marks: &Marks,
     mut cluster: ExternalCluster,
@@ -40,7 +40,7 @@ pub fn watch(
 }
 
 /// Shows a cluster at the step of its failure.
-pub fn show(
+pub(crate) fn show(
     screen: &ScreenArguments,
     verdict: Verdict,
     cluster: ExternalCluster,

@@ -10,7 +10,7 @@ use crate::grade::suites::Suite;
 use crate::inbox::is_archive_name;
 
 /// Reads a suite or a lesson. Refuses a lesson that external replicas cannot follow.
-pub fn read(word: &Path) -> anyhow::Result<Scenario> {
+pub(crate) fn read(word: &Path) -> anyhow::Result<Scenario> {
     // A file keeps its meaning, even if it has the name of a suite.
     if let Some(suite) = word.to_str().and_then(Suite::named)
         && !word.is_file()
@@ -32,6 +32,6 @@ pub fn read(word: &Path) -> anyhow::Result<Scenario> {
 }
 
 /// Returns the name of a scenario without its folder and its extension.
-pub fn stem(scenario: &Path) -> String {
+pub(crate) fn stem(scenario: &Path) -> String {
     scenario.file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }

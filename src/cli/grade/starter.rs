@@ -15,7 +15,7 @@ use crate::grade::starter::Language;
 use epaxos_protocol::command::shown;
 
 /// Writes a starter, unless that would replace a file.
-pub fn write(language: &OsString, folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn write(language: &OsString, folder: &Path) -> anyhow::Result<()> {
     let name = language.to_string_lossy();
     let unknown = |_| {
         UsageError(format!("no starter is called {}; choose go or python", shown::quoted(&*name)))

@@ -10,7 +10,7 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::RunTree;
 
 /// Passes on each run in a text, or why it does not open. A mail may have the same one several times.
-pub fn in_text(text: &str, take: &mut dyn FnMut(Result<RunTree, String>)) {
+pub(crate) fn in_text(text: &str, take: &mut dyn FnMut(Result<RunTree, String>)) {
     // Other JSON may be the export of a course site.
     if text.starts_with('{')
         && let Ok(run) = open(text)
@@ -33,7 +33,7 @@ pub fn in_text(text: &str, take: &mut dyn FnMut(Result<RunTree, String>)) {
 }
 
 /// Opens a recording, a token or a link, if it is whole.
-pub fn open(text: &str) -> Result<RunTree, String> {
+pub(crate) fn open(text: &str) -> Result<RunTree, String> {
     let run = OpenedRun::read("the run", text.as_bytes())?;
     match run.problems.first() {
         Some(problem) => Err(format!("the run is damaged: {problem}")),

@@ -13,7 +13,7 @@ use epaxos_core::observe::count::size;
 use epaxos_core::timeline::tree::RunTree;
 
 /// A run in a file or in an argument.
-pub struct Found {
+pub(crate) struct Found {
     /// The path inside an archive that may have the runs of several students.
     pub inside: Option<String>,
     /// The run, or why it does not open.
@@ -29,7 +29,7 @@ impl From<Result<RunTree, String>> for Found {
 /// Takes each run with its file at once, since runs are large.
 type Take<'a> = &'a mut dyn FnMut(&Item, Result<RunTree, String>);
 
-pub struct Search<'a> {
+pub(crate) struct Search<'a> {
     opener: Opener<'a>,
     take: Take<'a>,
     /// The files with a run that opens.
@@ -44,13 +44,13 @@ pub struct Search<'a> {
 
 impl<'a> Search<'a> {
     /// Returns a search that unpacks into `room`, and adds to some notes.
-    pub fn new(room: &'a Room, notes: Notes, take: Take<'a>) -> Self {
+    pub(crate) fn new(room: &'a Room, notes: Notes, take: Take<'a>) -> Self {
         let opener = Opener::new(Some(room), notes);
         Self { opener, take, sources: Vec::new(), has_skipped: false, found: 0, unread: 0 }
     }
 
     /// Names the files that make the mark. A single one needs that only beside files that may be of other students.
-    pub fn finish(mut self, may_be_several: bool) -> Notes {
+    pub(crate) fn finish(mut self, may_be_several: bool) -> Notes {
         match &self.sources[..] {
             [only] if may_be_several && self.has_skipped => {
                 self.opener.doubt(format!("only {only} counts"));
@@ -62,7 +62,7 @@ impl<'a> Search<'a> {
     }
 
     /// Searches a file or a folder that lies inside `depth` other files.
-    pub fn read(&mut self, item: &Item, depth: usize) {
+    pub(crate) fn read(&mut self, item: &Item, depth: usize) {
         let before = self.found + self.unread;
         let result = match item.content() {
             Content::Special => Err(format!("{item} is not a regular file")),
@@ -164,7 +164,7 @@ fn is_binary(text: &str) -> bool {
 }
 
 /// Returns the runs in the file of one student, and the notes on its parts.
-pub fn in_file(file: &Path, room: &Room) -> (Vec<Found>, Notes) {
+pub(crate) fn in_file(file: &Path, room: &Room) -> (Vec<Found>, Notes) {
     let whole = Item::named(file);
     let mut runs = Vec::new();
     let mut take = |part: &Item, run| runs.push((part.label.clone(), run));
@@ -184,7 +184,7 @@ pub fn in_file(file: &Path, room: &Room) -> (Vec<Found>, Notes) {
 }
 
 /// Returns the runs in a text, which may be a mail from a pipe.
-pub fn in_text(text: &str, room: &Room) -> anyhow::Result<Vec<Found>> {
+pub(crate) fn in_text(text: &str, room: &Room) -> anyhow::Result<Vec<Found>> {
     let mut file = NamedTempFile::new().context("cannot create a temporary file")?;
     file.write_all(text.as_bytes())?;
     Ok(in_file(file.path(), room).0)

@@ -17,7 +17,7 @@ use epaxos_server::net::client::CallError;
 
 /// The form of the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Form {
+pub(crate) enum Form {
     /// Lines for a reader.
     Text,
     /// Like `Text`, but a put shows only the length of its value.
@@ -30,7 +30,7 @@ pub enum Form {
 
 /// The answer of a replica to a command.
 #[derive(Debug)]
-pub struct Answer {
+pub(crate) struct Answer {
     pub replica: ReplicaId,
     pub command: Command,
     pub outcome: Outcome,
@@ -41,7 +41,7 @@ pub struct Answer {
 impl Answer {
     /// Prints the answer. Fails if the key of a get has no value, a comparison fails, or the outcome
     /// is unknown.
-    pub fn report(&self, form: Form) -> anyhow::Result<()> {
+    pub(crate) fn report(&self, form: Form) -> anyhow::Result<()> {
         let (id, key) = (self.replica, self.command.operation.key().as_str());
         let name = quoted(key);
         let (lines, mut object, verdict) = match (&self.command.operation, &self.outcome) {
@@ -122,7 +122,7 @@ fn transaction_json(result: &TransactionResult) -> Json {
 }
 
 /// Returns one line for each key of a page.
-pub fn page_text(page: &Page, form: Form) -> String {
+pub(crate) fn page_text(page: &Page, form: Form) -> String {
     let lines = page.entries.iter().map(|(key, value)| match form {
         Form::Json => format!("{}\n", entry(key, Some(value))),
         _ => line(key, &text(value)),
@@ -131,7 +131,7 @@ pub fn page_text(page: &Page, form: Form) -> String {
 }
 
 /// Returns a key with its content. As in a recording, a value that is not UTF-8 is `bytes` in Base64.
-pub fn entry(key: &str, value: Option<&Value>) -> Json {
+pub(crate) fn entry(key: &str, value: Option<&Value>) -> Json {
     match value.map(|value| str::from_utf8(value).map_err(|_| STANDARD.encode(value))).transpose() {
         Ok(value) => json!({"key": key, "value": value}),
         Err(bytes) => json!({"key": key, "bytes": bytes}),

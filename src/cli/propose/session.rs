@@ -22,7 +22,7 @@ enum Recipient {
 
 /// A client of a whole cluster.
 #[derive(Debug)]
-pub struct Session {
+pub(super) struct Session {
     client: ClusterClient,
     recipient: Recipient,
     /// The replica of `--at`, or the number of turns so far.
@@ -35,7 +35,7 @@ pub struct Session {
 
 impl Session {
     /// Creates a session, which connects on first use. Call this on a runtime.
-    pub fn new(
+    pub(crate) fn new(
         arguments: &ProposeArguments,
         endpoints: &[String],
         credentials: Option<&Credentials>,
@@ -52,7 +52,7 @@ impl Session {
     }
 
     /// Proposes an operation under the next number.
-    pub async fn propose(&mut self, operation: Operation) -> Result<Answer, ClientError> {
+    pub(crate) async fn propose(&mut self, operation: Operation) -> Result<Answer, ClientError> {
         let mut command = Command { request: self.request.clone(), operation };
         let at = match self.recipient {
             Recipient::Any => None,

@@ -29,7 +29,7 @@ struct Candidate<'a> {
 
 /// Prints the updates of a watch until it fails, or nobody reads them. Without `--at`, continues at another
 /// replica.
-pub async fn run(
+pub(crate) async fn run(
     arguments: &ProposeArguments,
     prefix: &str,
     endpoints: &[String],

@@ -8,7 +8,7 @@ use epaxos_protocol::message::Envelope;
 
 /// Prints one line per sent message.
 #[derive(Debug)]
-pub struct MessagePrinter {
+pub(crate) struct MessagePrinter {
     out: BackgroundWriter,
     /// 0 prints nothing, 1 the kind and destination, 2 also the instance and its attributes.
     debug: u8,
@@ -18,12 +18,12 @@ pub struct MessagePrinter {
 
 impl MessagePrinter {
     /// Creates a printer that writes to `out`, for a cluster of `replicas`.
-    pub fn new(out: BackgroundWriter, debug: u8, replicas: usize) -> Self {
+    pub(crate) fn new(out: BackgroundWriter, debug: u8, replicas: usize) -> Self {
         Self { out, debug, replicas }
     }
 
     /// Prints the messages sent in a step.
-    pub fn print(&mut self, step: &Step) {
+    pub(crate) fn print(&mut self, step: &Step) {
         if self.debug == 0 {
             return;
         }

@@ -15,7 +15,7 @@ use epaxos_server::live::cluster::{ClusterHandle, ShutdownReport};
 impl ExternalCluster {
     /// Serves a monitor on a separate thread. Returns when the channel has all events so far. The
     /// replicas end when it closes the channel for requests.
-    pub fn spawn(mut self) -> io::Result<ClusterHandle> {
+    pub(crate) fn spawn(mut self) -> io::Result<ClusterHandle> {
         let (started, wait) = std::sync::mpsc::channel();
         let handle = ClusterHandle::spawn(move |requests, reports| {
             self.send_reports(reports);

@@ -12,7 +12,7 @@ use epaxos_protocol::replica::ReplyOn;
 
 impl ExternalCluster {
     /// Returns the invariants that this run violated.
-    pub fn violations(&mut self) -> Vec<String> {
+    pub(crate) fn violations(&mut self) -> Vec<String> {
         self.all_findings().into_iter().map(|finding| finding.sentence).collect()
     }
 

@@ -8,7 +8,7 @@ use crate::grade::gradebook::spreadsheet::{text_cell, with_byte_order_mark};
 use crate::inbox::Notes;
 
 /// The points of each submission for each task.
-pub struct MarkSheet {
+pub(crate) struct MarkSheet {
     /// The name of each task, and its maximum.
     pub columns: Vec<(String, u32)>,
     pub rows: Vec<SheetRow>,
@@ -17,7 +17,7 @@ pub struct MarkSheet {
 }
 
 /// The results of a submission.
-pub struct SheetRow {
+pub(crate) struct SheetRow {
     pub name: String,
     /// The points for each task. `None` if there was nothing to judge.
     pub points: Vec<Option<u32>>,
@@ -62,7 +62,7 @@ impl MarkSheet {
     }
 
     /// Returns CSV with one line for each submission.
-    pub fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
         let mut writer = csv::Writer::from_writer(Vec::new());
         let tasks = self.columns.iter().map(|(name, _)| name.as_str());
         let head = ["submission", "points", "maximum"].into_iter().chain(tasks);

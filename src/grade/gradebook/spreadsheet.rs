@@ -2,14 +2,14 @@
 
 /// Returns a cell that a spreadsheet keeps as text. It would evaluate one that begins like a formula,
 /// even in quotation marks, and would rewrite `007` or `3-4` as a number or a date.
-pub fn text_cell(text: &str) -> String {
+pub(crate) fn text_cell(text: &str) -> String {
     let is_formula = text.starts_with(['\t', '\r', '\n'])
         || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
     if is_formula || is_converted(text) { format!("'{text}") } else { text.to_owned() }
 }
 
 /// Returns a CSV file in which Excel recognizes UTF-8. An ASCII file needs no mark.
-pub fn with_byte_order_mark(csv: Vec<u8>) -> Vec<u8> {
+pub(crate) fn with_byte_order_mark(csv: Vec<u8>) -> Vec<u8> {
     if csv.is_ascii() { csv } else { ["\u{feff}".as_bytes(), &csv].concat() }
 }
 

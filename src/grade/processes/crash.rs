@@ -5,7 +5,7 @@ use crate::grade::processes::excerpt::Excerpt;
 
 /// The telling lines of a stack trace.
 #[derive(Clone, Debug)]
-pub struct Crash {
+pub(crate) struct Crash {
     order: Order,
     /// The line that names the error.
     pub reason: String,
@@ -28,7 +28,7 @@ enum Order {
 
 impl Crash {
     /// Returns the crash that begins with a line.
-    pub fn beginning_with(line: &str) -> Option<Self> {
+    pub(crate) fn beginning_with(line: &str) -> Option<Self> {
         let is_of_rust = line.starts_with("thread '") && line.contains(" panicked at ");
         let order = if line == TRACEBACK {
             Order::ReasonLast
@@ -50,12 +50,12 @@ impl Crash {
     }
 
     /// Returns whether a traceback that begins now belongs to this crash.
-    pub fn awaits_traceback(&self) -> bool {
+    pub(crate) fn awaits_traceback(&self) -> bool {
         self.order == Order::ReasonLast && !self.is_complete
     }
 
     /// Takes the next line of the output, with its indentation.
-    pub fn add(&mut self, line: &str) {
+    pub(crate) fn add(&mut self, line: &str) {
         match self.order {
             Order::ReasonFirst if self.is_complete => {}
             Order::ReasonLast

@@ -16,7 +16,7 @@ use epaxos_protocol::command::shown;
 
 /// The last lines of a stream that a thread reads.
 #[derive(Debug)]
-pub struct ErrorOutput {
+pub(crate) struct ErrorOutput {
     tail: Arc<Mutex<Tail>>,
     /// Disconnects at the end of the stream.
     ended: Mutex<Receiver<()>>,
@@ -98,7 +98,7 @@ fn is_diagnostic(line: &str) -> bool {
 
 impl ErrorOutput {
     /// Reads a stream to its end, and copies it to `log`. Its writer runs in the folder `lab`.
-    pub fn follow(
+    pub(crate) fn follow(
         mut stream: impl Read + Send + 'static,
         log: Option<Log>,
         lab: &Path,
@@ -116,12 +116,12 @@ impl ErrorOutput {
     }
 
     /// Waits for the rest of the output of a process that has ended.
-    pub fn finish(&self) {
+    pub(crate) fn finish(&self) {
         self.ended.lock().unwrap_or_else(PoisonError::into_inner).recv_timeout(END_LIMIT).ok();
     }
 
     /// Returns why a process has ended, as the end of a sentence of one line. Empty if it has written nothing.
-    pub fn last_words(&self) -> String {
+    pub(crate) fn last_words(&self) -> String {
         self.finish();
         let mut tail = self.so_far();
         let last = tail.crash.map(|crash| crash.reason).or_else(|| tail.lines.pop_back());
@@ -129,7 +129,7 @@ impl ErrorOutput {
     }
 
     /// Like [`Self::last_words`] for a process that has not started, with the output on lines of its own.
-    pub fn of_failed_start(&self) -> String {
+    pub(crate) fn of_failed_start(&self) -> String {
         self.finish();
         let tail = self.so_far();
         let is_crash = tail.crash.is_some() && !tail.has_diagnostic;
@@ -141,7 +141,7 @@ impl ErrorOutput {
     }
 
     /// Returns whether the last line announces work that may be silent for long.
-    pub fn is_building(&self) -> bool {
+    pub(crate) fn is_building(&self) -> bool {
         let last = self.so_far().lines.pop_back().unwrap_or_default().to_lowercase();
         last.split_whitespace().take(2).any(|word| BUILD_WORDS.contains(&word))
     }
@@ -153,7 +153,7 @@ impl ErrorOutput {
     }
 
     /// Returns the last crash, if any, and the last lines so far.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let mut tail = self.so_far();
         let Some(Crash { lines, later_lines, .. }) = tail.crash else {
             return tail.lines.into();
@@ -165,7 +165,7 @@ impl ErrorOutput {
     }
 
     /// Returns the time since the last output.
-    pub fn silence(&self) -> Duration {
+    pub(crate) fn silence(&self) -> Duration {
         let tail = self.tail.lock().unwrap_or_else(PoisonError::into_inner);
         tail.written.map_or(Duration::MAX, |written| written.elapsed())
     }

@@ -4,13 +4,13 @@ use epaxos_core::observe::count::counted;
 
 /// Lines as a program wrote them. If they are too many, a note replaces the middle.
 #[derive(Clone, Debug, Default)]
-pub struct Excerpt {
+pub(crate) struct Excerpt {
     lines: Vec<String>,
     omitted: usize,
 }
 
 impl Excerpt {
-    pub fn add(&mut self, line: &str) {
+    pub(crate) fn add(&mut self, line: &str) {
         self.lines.push(line.to_owned());
         if self.lines.len() > FIRST_LINES + LAST_LINES {
             self.lines.remove(FIRST_LINES);
@@ -18,11 +18,11 @@ impl Excerpt {
         }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.lines.len() + self.omitted
     }
 
-    pub fn into_lines(mut self) -> Vec<String> {
+    pub(crate) fn into_lines(mut self) -> Vec<String> {
         if self.omitted > 0 {
             self.lines.insert(FIRST_LINES, format!("[{} omitted]", counted(self.omitted, "line")));
         }

@@ -16,7 +16,7 @@ enum Quoting {
 }
 
 /// Replaces each placeholder in a command, such as `{config}`, with its value.
-pub fn fill_in(command: &OsStr, values: &[(&str, OsString)]) -> OsString {
+pub(crate) fn fill_in(command: &OsStr, values: &[(&str, OsString)]) -> OsString {
     let mut line = Vec::new();
     // The innermost level comes last. Within double quotes, `$(...)` starts unquoted text again.
     let mut quoting = vec![Quoting::Unquoted];

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// A log file that several streams share.
 #[derive(Clone, Debug)]
-pub struct Log(Arc<Mutex<Contents>>);
+pub(crate) struct Log(Arc<Mutex<Contents>>);
 
 #[derive(Debug)]
 struct Contents {
@@ -20,12 +20,12 @@ struct Contents {
 
 impl Log {
     /// Returns a log that appends to a file.
-    pub fn new(file: File) -> Self {
+    pub(crate) fn new(file: File) -> Self {
         Self(Arc::new(Mutex::new(Contents { file, total: 0, end: VecDeque::new() })))
     }
 
     /// Returns a pipe that leads to the log.
-    pub fn pipe(&self) -> io::Result<PipeWriter> {
+    pub(crate) fn pipe(&self) -> io::Result<PipeWriter> {
         let (mut reader, writer) = io::pipe()?;
         let mut log = self.clone();
         std::thread::Builder::new().spawn(move || io::copy(&mut reader, &mut log))?;
@@ -33,7 +33,7 @@ impl Log {
     }
 
     /// Writes the end of the output.
-    pub fn finish(&self) {
+    pub(crate) fn finish(&self) {
         let Contents { file, total, end } =
             &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let omitted = total.saturating_sub(BEGINNING_MAX + END_MAX);

@@ -25,7 +25,7 @@ use epaxos_server::net::limits::MESSAGE_MAX;
 
 /// A server that stands for the receiver of one link.
 #[derive(Clone)]
-pub struct Inbound {
+pub(crate) struct Inbound {
     /// The link.
     pub link: LinkId,
     /// The size of the cluster.
@@ -40,7 +40,7 @@ pub struct Inbound {
 
 impl Inbound {
     /// Serves until the runtime ends.
-    pub async fn serve(self, listener: TcpListener) {
+    pub(crate) async fn serve(self, listener: TcpListener) {
         let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
         let service = service_fn(move |request| self.clone().route(request));
         // The sender notices a server that has failed.

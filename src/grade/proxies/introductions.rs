@@ -39,7 +39,7 @@ struct Identities {
 
 impl Introductions {
     /// Starts without any identity, for proxies between replicas with these configurations.
-    pub fn new(configurations: &[Vec<Endpoint>]) -> Self {
+    pub(crate) fn new(configurations: &[Vec<Endpoint>]) -> Self {
         let names = |endpoints: &Vec<Endpoint>| endpoints.iter().map(Endpoint::to_string).collect();
         let (known, _) = watch::channel(Identities {
             incarnations: vec![None; configurations.len()],
@@ -51,7 +51,7 @@ impl Introductions {
     }
 
     /// Forgets the identity of a replica, and all rejections from it or of it.
-    pub fn forget(&self, replica: ReplicaId) {
+    pub(crate) fn forget(&self, replica: ReplicaId) {
         self.known.send_modify(|known| {
             known.incarnations[replica.index()] = None;
             known.rejections.retain(|(from, to), _| *from != replica && *to != replica);
@@ -82,7 +82,7 @@ pub(super) struct ProxyHandshake {
 
 impl ProxyHandshake {
     /// Returns the handshakes of the proxy for `me`.
-    pub fn new(me: ReplicaId, introductions: Arc<Introductions>) -> Self {
+    pub(crate) fn new(me: ReplicaId, introductions: Arc<Introductions>) -> Self {
         Self { me, introductions }
     }
 

@@ -7,7 +7,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// An event on a link.
 #[derive(Debug)]
-pub enum Observation {
+pub(crate) enum Observation {
     /// A replica has sent a message.
     Sent(Box<Sent>),
     /// A running replica has not taken its messages. The sentence says why.
@@ -15,4 +15,4 @@ pub enum Observation {
 }
 
 /// Receives the observations of all links.
-pub type Observer = Arc<dyn Fn(Observation) + Send + Sync>;
+pub(crate) type Observer = Arc<dyn Fn(Observation) + Send + Sync>;

@@ -17,7 +17,7 @@ use epaxos_protocol::command::shown;
 use epaxos_server::net::handshake::Handshake;
 
 /// A client that stands for the sender of one link.
-pub struct Outbound {
+pub(crate) struct Outbound {
     /// The link.
     pub link: LinkId,
     /// The endpoint of the receiver.
@@ -30,7 +30,7 @@ pub struct Outbound {
 
 impl Outbound {
     /// Writes the queue to a stream, and replaces a stream that ends. Returns when the queue closes.
-    pub async fn carry(self, mut queue: UnboundedReceiver<Bytes>) {
+    pub(crate) async fn carry(self, mut queue: UnboundedReceiver<Bytes>) {
         let LinkId { from, to } = self.link;
         let mut first = None;
         loop {
@@ -82,7 +82,7 @@ impl Outbound {
 }
 
 /// Waits until a gRPC server answers at an endpoint. A process may listen long before it serves.
-pub async fn wait_until_serving(endpoint: &Endpoint) {
+pub(crate) async fn wait_until_serving(endpoint: &Endpoint) {
     let check = async || {
         let path = PathAndQuery::from_static(HEALTH_CHECK);
         connect(endpoint).await?.unary(Request::new(Bytes::new()), path, RawCodec).await

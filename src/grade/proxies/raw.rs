@@ -5,14 +5,14 @@ use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
 /// The path of the method that carries the messages between replicas.
-pub const DISPATCH: &str = "/epaxos.v1.Replica/Dispatch";
+pub(crate) const DISPATCH: &str = "/epaxos.v1.Replica/Dispatch";
 
 /// The path of gRPC's health check.
-pub const HEALTH_CHECK: &str = "/grpc.health.v1.Health/Check";
+pub(crate) const HEALTH_CHECK: &str = "/grpc.health.v1.Health/Check";
 
 /// The codec, and both its halves.
 #[derive(Clone, Copy, Debug)]
-pub struct RawCodec;
+pub(crate) struct RawCodec;
 
 impl Codec for RawCodec {
     type Encode = Bytes;

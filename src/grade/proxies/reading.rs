@@ -17,7 +17,7 @@ use epaxos_server::net::limits::SLOT_LIMIT;
 
 /// What a replica has sent to another one.
 #[derive(Debug)]
-pub struct Sent {
+pub(crate) struct Sent {
     /// The sender and the receiver.
     pub link: LinkId,
     /// The bytes for the receiver, with any fields that the replicas have added to `epaxos.v1`.
@@ -28,7 +28,7 @@ pub struct Sent {
 
 /// The meaning of a message.
 #[derive(Debug)]
-pub enum Content {
+pub(crate) enum Content {
     /// A valid message.
     Valid(Envelope),
     /// An invalid message.
@@ -43,7 +43,7 @@ pub enum Content {
 }
 
 /// The reader of one stream.
-pub struct StreamReader {
+pub(crate) struct StreamReader {
     link: LinkId,
     codec: MessageCodec,
     decoder: StreamDecoder,
@@ -51,13 +51,13 @@ pub struct StreamReader {
 
 impl StreamReader {
     /// Returns the reader of a new stream.
-    pub fn new(link: LinkId, replicas: usize) -> Self {
+    pub(crate) fn new(link: LinkId, replicas: usize) -> Self {
         let codec = MessageCodec { me: link.to, replicas };
         Self { link, codec, decoder: StreamDecoder::new(codec) }
     }
 
     /// Reads the next message.
-    pub fn read(&mut self, mut bytes: Bytes) -> Sent {
+    pub(crate) fn read(&mut self, mut bytes: Bytes) -> Sent {
         let content = match self.decoder.decode(&bytes) {
             Ok(envelope) if envelope.id.sender == self.link.from => {
                 // It refers to an earlier message of its stream, which the network may yet lose.

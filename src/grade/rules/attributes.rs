@@ -15,7 +15,7 @@ use epaxos_protocol::message::{Envelope, Message};
 
 /// For each replica and key, the instances that the replica has shown to know.
 #[derive(Debug, Default)]
-pub struct Reports(BTreeMap<(ReplicaId, Key), Vec<Known>>);
+pub(crate) struct Reports(BTreeMap<(ReplicaId, Key), Vec<Known>>);
 
 /// An instance that a replica knows.
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +39,7 @@ struct Claim<'a> {
 
 impl Reports {
     /// Checks a message that the ledger does not have yet.
-    pub fn check(&self, ledger: &Ledger, envelope: &Envelope) -> Option<Finding> {
+    pub(crate) fn check(&self, ledger: &Ledger, envelope: &Envelope) -> Option<Finding> {
         let replica = envelope.id.sender;
         let id = envelope.message.instance();
         let instance = ledger.get(id);
@@ -63,7 +63,7 @@ impl Reports {
     }
 
     /// Records what a message that the ledger has shows of its sender.
-    pub fn record(&mut self, ledger: &Ledger, envelope: &Envelope) {
+    pub(crate) fn record(&mut self, ledger: &Ledger, envelope: &Envelope) {
         let id = envelope.message.instance();
         let Some(instance) = ledger.get(id) else { return };
         let value = match &envelope.message {

@@ -15,7 +15,7 @@ use epaxos_protocol::quorum::{Quorums, ReplicaSet};
 
 /// The messages between leaders and their peers. A time is the number of requests so far.
 #[derive(Debug)]
-pub struct Exchange {
+pub(crate) struct Exchange {
     quorums: Quorums,
     /// The time of each request.
     requests: BTreeMap<RequestId, usize>,
@@ -39,7 +39,7 @@ struct Progress {
 }
 
 impl Exchange {
-    pub fn new(quorums: Quorums) -> Self {
+    pub(crate) fn new(quorums: Quorums) -> Self {
         Self {
             quorums,
             requests: BTreeMap::new(),
@@ -50,13 +50,13 @@ impl Exchange {
         }
     }
 
-    pub fn requested(&mut self, at: ReplicaId, command: &Command) {
+    pub(crate) fn requested(&mut self, at: ReplicaId, command: &Command) {
         let now = self.requests.len() + 1;
         self.requests.insert(command.request.clone(), now);
         self.leaders.entry(at).or_insert((now, now)).1 = now;
     }
 
-    pub fn sent(&mut self, envelope: &Envelope) -> Option<Finding> {
+    pub(crate) fn sent(&mut self, envelope: &Envelope) -> Option<Finding> {
         let LinkId { from, to } = LinkId::of(envelope);
         let now = self.requests.len();
         match envelope.message.kind() {
@@ -104,7 +104,7 @@ impl Exchange {
         Some(Finding::breaking(RULE, &format!("{from} sent a Commit {votes}")))
     }
 
-    pub fn delivered(&mut self, envelope: &Envelope) {
+    pub(crate) fn delivered(&mut self, envelope: &Envelope) {
         let LinkId { from, to } = LinkId::of(envelope);
         let Some(&time) = self.in_flight.get(&original(envelope.id)) else { return };
         let stage = match envelope.message.kind() {
@@ -114,7 +114,7 @@ impl Exchange {
         *stage = time.max(*stage);
     }
 
-    pub fn answered(&self, at: ReplicaId, command: &Command) -> Option<Finding> {
+    pub(crate) fn answered(&self, at: ReplicaId, command: &Command) -> Option<Finding> {
         if self.has_recovery {
             return None;
         }
@@ -138,7 +138,7 @@ impl Exchange {
         })
     }
 
-    pub fn missing_commit(&self) -> Option<Finding> {
+    pub(crate) fn missing_commit(&self) -> Option<Finding> {
         self.leaders.iter().find_map(|(leader, (_, last))| {
             let missing = self.peers(*leader, |progress| progress.commit_sent < *last);
             (!missing.is_empty()).then(|| {
@@ -148,7 +148,7 @@ impl Exchange {
         })
     }
 
-    pub fn progress(&self, at: ReplicaId, command: &Command) -> String {
+    pub(crate) fn progress(&self, at: ReplicaId, command: &Command) -> String {
         let requested = self.requests.get(&command.request).copied().unwrap_or_default();
         let asked = self.peers(at, |progress| progress.pre_accept_sent >= requested);
         let replied = self.peers(at, |progress| progress.reply_delivered >= requested);

@@ -11,7 +11,7 @@ use epaxos_protocol::quorum::{Quorums, ReplicaSet};
 
 /// The instances and the open requests of a run. A time is the number of events so far.
 #[derive(Debug)]
-pub struct Ledger {
+pub(crate) struct Ledger {
     pub(super) quorums: Quorums,
     pub(super) now: u64,
     instances: BTreeMap<InstanceId, Instance>,
@@ -23,7 +23,7 @@ pub struct Ledger {
 
 /// One instance.
 #[derive(Debug, Default)]
-pub struct Instance {
+pub(crate) struct Instance {
     /// The content of the first PreAccept.
     pub proposal: Option<Value>,
     /// The replicas to which a PreAccept was sent.
@@ -48,7 +48,7 @@ pub struct Instance {
 
 /// The content of a message, and the time at which it was sent.
 #[derive(Clone, Debug)]
-pub struct Value {
+pub(crate) struct Value {
     /// The commands.
     pub payload: Payload,
     /// The attributes.
@@ -58,7 +58,7 @@ pub struct Value {
 
 /// A PreAcceptReply.
 #[derive(Clone, Copy, Debug)]
-pub struct Reply {
+pub(crate) struct Reply {
     /// The sender.
     pub from: ReplicaId,
     pub(super) to: ReplicaId,
@@ -78,17 +78,17 @@ impl Ledger {
     }
 
     /// Returns all instances that a message has named.
-    pub fn instances(&self) -> impl Iterator<Item = (InstanceId, &Instance)> {
+    pub(crate) fn instances(&self) -> impl Iterator<Item = (InstanceId, &Instance)> {
         self.instances.iter().map(|(id, instance)| (*id, instance))
     }
 
     /// Returns the decided instances.
-    pub fn decisions(&self) -> impl Iterator<Item = (InstanceId, &Value)> {
+    pub(crate) fn decisions(&self) -> impl Iterator<Item = (InstanceId, &Value)> {
         self.instances().filter_map(|(id, instance)| Some((id, instance.decision.as_ref()?)))
     }
 
     /// Returns the last instance with a write after which a key reads as `outcome`.
-    pub fn writer(&self, key: &Key, outcome: &Outcome) -> Option<InstanceId> {
+    pub(crate) fn writer(&self, key: &Key, outcome: &Outcome) -> Option<InstanceId> {
         let write = match outcome.value() {
             Some(value) => Operation::Put(key.clone(), value.clone()),
             None => Operation::Delete(key.clone()),
@@ -97,7 +97,7 @@ impl Ledger {
     }
 
     /// Returns the last instance in which an operation was proposed.
-    pub fn last_with(&self, operation: &Operation) -> Option<&Instance> {
+    pub(crate) fn last_with(&self, operation: &Operation) -> Option<&Instance> {
         self.get(self.last_id_with(operation)?)
     }
 
@@ -106,13 +106,13 @@ impl Ledger {
     }
 
     /// Returns the instances that the decided deps of an instance name.
-    pub fn dependencies(&self, id: InstanceId) -> impl Iterator<Item = InstanceId> {
+    pub(crate) fn dependencies(&self, id: InstanceId) -> impl Iterator<Item = InstanceId> {
         let decision = self.get(id).and_then(|instance| instance.decision.as_ref());
         decision.into_iter().flat_map(|decision| decision.attributes.deps.iter())
     }
 
     /// Returns a decision that interferes with that of `id`, although neither depends on the other.
-    pub fn unordered_with(&self, id: InstanceId) -> Option<InstanceId> {
+    pub(crate) fn unordered_with(&self, id: InstanceId) -> Option<InstanceId> {
         let own = self.get(id)?.decision.as_ref()?;
         let mut others = self.decisions().filter(|(other, _)| *other != id);
         others.find_map(|(other, decision)| {
@@ -198,7 +198,11 @@ impl Ledger {
     }
 
     /// Returns the instances that may carry an open request.
-    pub fn carriers(&self, at: ReplicaId, command: &Command) -> Vec<(InstanceId, &Instance)> {
+    pub(crate) fn carriers(
+        &self,
+        at: ReplicaId,
+        command: &Command,
+    ) -> Vec<(InstanceId, &Instance)> {
         let requested = self.open.get(&command.request).map_or(0, |(.., time)| *time);
         let named = self.proposed.get(&command.operation).into_iter().flatten();
         let mut carriers: Vec<_> = named.map(|id| (*id, &self.instances[id])).collect();

@@ -12,10 +12,10 @@ use epaxos_protocol::message::{Accept, Commit, Envelope, Message};
 use epaxos_protocol::quorum::ReplicaSet;
 
 /// The name of the rule.
-pub const RULE: &str = "quorum";
+pub(crate) const RULE: &str = "quorum";
 
 /// Checks a message that the ledger does not have yet.
-pub fn check(ledger: &Ledger, envelope: &Envelope) -> Option<Finding> {
+pub(crate) fn check(ledger: &Ledger, envelope: &Envelope) -> Option<Finding> {
     let unknown = Instance::default();
     let instance = ledger.get(envelope.message.instance()).unwrap_or(&unknown);
     let sentence = match &envelope.message {
@@ -97,7 +97,7 @@ fn check_accept(
 
 /// Checks that the instance of a request could be committed when its client got an answer. The
 /// Commit itself travels on other connections, and may arrive later.
-pub fn check_answer(ledger: &Ledger, at: ReplicaId, command: &Command) -> Option<Finding> {
+pub(crate) fn check_answer(ledger: &Ledger, at: ReplicaId, command: &Command) -> Option<Finding> {
     let carriers = ledger.carriers(at, command);
     if carriers.iter().any(|(id, instance)| has_quorum(ledger, *id, instance)) {
         return None;

@@ -15,7 +15,7 @@ use crate::inbox::{
 };
 
 /// What the files of a student contain.
-pub struct Found {
+pub(crate) struct Found {
     /// The command that starts the replica, or why there is none.
     pub start: Result<StartCommand, String>,
     pub notes: Notes,
@@ -24,7 +24,12 @@ pub struct Found {
 }
 
 /// Finds the lab of a student, and unpacks it into `room`.
-pub fn find(name: &str, student: Student, line: Option<&OsStr>, room: Option<&Room>) -> Found {
+pub(crate) fn find(
+    name: &str,
+    student: Student,
+    line: Option<&OsStr>,
+    room: Option<&Room>,
+) -> Found {
     let mut uploads = student.uploads;
     // Only the teacher can put a link into the folder of the class.
     for Upload { item, .. } in &mut uploads {
@@ -46,7 +51,7 @@ pub fn find(name: &str, student: Student, line: Option<&OsStr>, room: Option<&Ro
 }
 
 /// Returns whether a file is only to be read, such as a report.
-pub fn is_document(item: &Item) -> bool {
+pub(crate) fn is_document(item: &Item) -> bool {
     match item.content() {
         Content::Document => true,
         Content::Plain => is_document_name(item.name()),

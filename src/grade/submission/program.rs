@@ -11,17 +11,17 @@ use crate::grade::processes::StartCommand;
 use crate::inbox::Item;
 
 /// The name of the program that starts a replica in the folder of a submission.
-pub const PROGRAM: &str = "run";
+pub(crate) const PROGRAM: &str = "run";
 
 /// Returns the command that starts the program in a folder.
-pub fn start_command(folder: &Path) -> Result<StartCommand, String> {
+pub(crate) fn start_command(folder: &Path) -> Result<StartCommand, String> {
     let launcher = launcher(&folder.join(PROGRAM))?;
     let line = format!("exec {launcher}./{PROGRAM} {{id}} {{config}} {{folder}}");
     Ok(StartCommand { line: line.into(), folder: Some(folder.to_owned()) })
 }
 
 /// Returns the folders with a program that are the fewest levels below a submission.
-pub fn nearest_programs(submission: &Item) -> Vec<Item> {
+pub(crate) fn nearest_programs(submission: &Item) -> Vec<Item> {
     let mut level = vec![submission.clone()];
     for _ in 0..=DEPTH_MAX {
         let found = level.iter().filter(|folder| folder.path.join(PROGRAM).is_file());
@@ -39,7 +39,7 @@ pub fn nearest_programs(submission: &Item) -> Vec<Item> {
 }
 
 /// Returns the words of a teacher's command that may be paths inside a lab.
-pub fn named_paths(line: &OsStr) -> Vec<PathBuf> {
+pub(crate) fn named_paths(line: &OsStr) -> Vec<PathBuf> {
     let line = line.to_string_lossy();
     let words = line.split_whitespace().filter(|word| !word.starts_with('/') && *word != ".");
     words.map(|word| word.trim_start_matches("./").into()).collect()

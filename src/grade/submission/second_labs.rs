@@ -9,7 +9,7 @@ use crate::grade::starter::SOLUTIONS;
 use crate::grade::submission::program::{PROGRAM, named_paths};
 use crate::inbox::{Item, Notes, Opener, Room};
 
-pub struct SecondLabs<'a> {
+pub(crate) struct SecondLabs<'a> {
     /// Has limits of its own. Its notes are dropped, since they would concern parts of the graded lab.
     opener: Opener<'a>,
     graded: &'a [Item],
@@ -27,7 +27,7 @@ pub struct SecondLabs<'a> {
 
 impl<'a> SecondLabs<'a> {
     /// Begins a search. `line` is the teacher's command.
-    pub fn beside(
+    pub(crate) fn beside(
         graded: &'a [Item],
         line: Option<&OsStr>,
         known: &'a [PathBuf],
@@ -52,7 +52,7 @@ impl<'a> SecondLabs<'a> {
     }
 
     /// Searches a folder that lies inside `depth` files.
-    pub fn search(&mut self, folder: &Item, depth: usize) {
+    pub(crate) fn search(&mut self, folder: &Item, depth: usize) {
         let mut files = self.opener.files_below(folder);
         files.sort_by(|one, other| one.path.cmp(&other.path));
         for file in &files {

@@ -6,7 +6,7 @@ use crate::grade::rules::Instance;
 use crate::grade::suites::trial::{Checked, Test, Trial};
 use epaxos_protocol::id::InstanceId;
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     Test {
         claim: "a leader asks only a quorum, and sends each Commit once",
         replicas: 5,

@@ -6,7 +6,7 @@ use crate::grade::suites::random::{Faults, Workload, round};
 use crate::grade::suites::trial::{Checked, Stop, Test, Trial};
 use epaxos_protocol::message::{Envelope, MessageKind};
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     Test { claim: "duplicate and reordered messages change nothing", replicas: 5, run: duplicates },
     Test { claim: "lost requests and replies are repeated", replicas: 5, run: losses },
     Test {

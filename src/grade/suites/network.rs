@@ -9,7 +9,7 @@ use epaxos_protocol::message::{Envelope, MessageKind};
 
 /// The network of a test.
 #[derive(Debug, Default)]
-pub struct Network {
+pub(crate) struct Network {
     /// The messages in flight, in the order in which they were sent.
     held: Vec<Envelope>,
     /// Whether a message may overtake an earlier one of its link.
@@ -22,7 +22,7 @@ pub struct Network {
 
 impl Network {
     /// Holds a message that a replica has sent.
-    pub fn hold(&mut self, envelope: Envelope) {
+    pub(crate) fn hold(&mut self, envelope: Envelope) {
         if let Some(asked) = self.asked.remove(&envelope.id.sender) {
             self.reaction = (3 * self.reaction + asked.elapsed().min(REACTION_MAX)) / 4;
         }
@@ -30,12 +30,12 @@ impl Network {
     }
 
     /// Removes a message that is delivered or lost.
-    pub fn remove(&mut self, id: MessageId) {
+    pub(crate) fn remove(&mut self, id: MessageId) {
         self.held.retain(|envelope| envelope.id != id);
     }
 
     /// Removes a message that is delivered, and begins to measure the time until its reply.
-    pub fn deliver(&mut self, envelope: &Envelope) {
+    pub(crate) fn deliver(&mut self, envelope: &Envelope) {
         self.remove(envelope.id);
         if matches!(envelope.message.kind(), MessageKind::PreAccept | MessageKind::Accept) {
             self.asked.insert(envelope.to, Instant::now());
@@ -43,24 +43,24 @@ impl Network {
     }
 
     /// Returns the messages in flight.
-    pub fn held(&self) -> &[Envelope] {
+    pub(crate) fn held(&self) -> &[Envelope] {
         &self.held
     }
 
     /// Returns the messages that may be delivered next.
-    pub fn heads(&self) -> impl Iterator<Item = &Envelope> {
+    pub(crate) fn heads(&self) -> impl Iterator<Item = &Envelope> {
         let mut links = BTreeSet::new();
         self.held.iter().filter(move |envelope| self.reorders || links.insert(LinkId::of(envelope)))
     }
 
     /// Returns whether a replica will probably still reply to a request.
-    pub fn awaits_reply(&self) -> bool {
+    pub(crate) fn awaits_reply(&self) -> bool {
         self.asked.values().any(|asked| asked.elapsed() < REACTION_MAX)
     }
 
     /// Returns the time without news after which the replicas have probably reacted to everything.
     /// It follows their language and the load of the machine.
-    pub fn pause(&self) -> Duration {
+    pub(crate) fn pause(&self) -> Duration {
         (2 * self.reaction).max(PAUSE_MIN)
     }
 }

@@ -8,7 +8,7 @@ use crate::grade::suites::trial::{Checked, Test, Trial};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     Test { claim: MAJORITY, replicas: 5, run: each_replica_leads },
     Test { claim: MAJORITY, replicas: 3, run: peer_starts_late },
     Test { claim: "each answer reaches its own client", replicas: 5, run: clients_wait_together },

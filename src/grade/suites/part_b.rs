@@ -6,7 +6,7 @@ use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     Test {
         claim: "an instance depends on the interfering ones before it",
         replicas: 5,

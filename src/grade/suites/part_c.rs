@@ -8,7 +8,7 @@ use crate::grade::suites::random::{Workload, rounds};
 use crate::grade::suites::trial::{Checked, Test, Trial};
 use epaxos_protocol::command::{Operation, Outcome};
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     Test { claim: "put, get, delete and batches act on one store", replicas: 5, run: one_store },
     Test {
         claim: "a read waits for the writes before it, also for indirect dependencies",

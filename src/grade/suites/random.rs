@@ -14,7 +14,7 @@ use epaxos_protocol::message::{Envelope, MessageKind};
 
 /// The requests of a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Workload {
+pub(crate) enum Workload {
     /// Puts of different keys.
     Unrelated,
     /// Puts, gets and deletes of the same keys.
@@ -25,7 +25,7 @@ pub enum Workload {
 
 /// The percentages of the messages that the network loses and duplicates.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Faults {
+pub(crate) struct Faults {
     /// Losses. Only the first copy of a message is lost, and no Commit.
     pub loss: u32,
     /// Duplicates.
@@ -33,12 +33,12 @@ pub struct Faults {
 }
 
 /// Runs rounds on a network that only delays messages.
-pub fn rounds(trial: &mut Trial, count: usize, workload: Workload) -> Checked {
+pub(crate) fn rounds(trial: &mut Trial, count: usize, workload: Workload) -> Checked {
     (0..count).try_for_each(|_| round(trial, workload, Faults::default()))
 }
 
 /// Runs one round.
-pub fn round(trial: &mut Trial, workload: Workload, faults: Faults) -> Checked {
+pub(crate) fn round(trial: &mut Trial, workload: Workload, faults: Faults) -> Checked {
     let keys: Vec<_> = (0..trial.random.usize(1..=KEYS_MAX)).map(|_| trial.new_key()).collect();
     let mut leaders = trial.replicas();
     // Few leaders have long rows, and many have wide conflicts.

@@ -27,7 +27,7 @@ use epaxos_server::net::reserved_port::ReservedPort;
 
 /// A test of a suite.
 #[derive(Debug)]
-pub struct Test {
+pub(crate) struct Test {
     /// What a correct replica does.
     pub claim: &'static str,
     /// The size of the cluster.
@@ -38,7 +38,7 @@ pub struct Test {
 
 /// Why a test has not passed.
 #[derive(Debug)]
-pub enum Stop {
+pub(crate) enum Stop {
     /// The replicas have made a mistake.
     Failed(Box<Finding>),
     /// The situation of the test did not come about, for this reason.
@@ -46,10 +46,10 @@ pub enum Stop {
 }
 
 /// The result of a step of a test.
-pub type Checked<T = ()> = Result<T, Stop>;
+pub(crate) type Checked<T = ()> = Result<T, Stop>;
 
 /// The outcomes of requests.
-pub type Answers = BTreeMap<RequestId, Outcome>;
+pub(crate) type Answers = BTreeMap<RequestId, Outcome>;
 
 impl From<Finding> for Stop {
     fn from(finding: Finding) -> Self {
@@ -65,7 +65,7 @@ impl From<ControlError> for Stop {
 
 /// A test while it runs.
 #[derive(Debug)]
-pub struct Trial {
+pub(crate) struct Trial {
     /// The replicas.
     pub cluster: ExternalCluster,
     _ports: Vec<ReservedPort>,
@@ -97,7 +97,7 @@ pub struct Trial {
 
 impl Trial {
     /// Returns a test whose replicas have yet to start.
-    pub fn prepare(
+    pub(crate) fn prepare(
         setup: &Setup,
         replicas: usize,
         scope: Scope,
@@ -128,14 +128,14 @@ impl Trial {
     }
 
     /// Starts the replicas. Returns when they dial.
-    pub fn start(&mut self, notify: Notify) -> Result<Dialling, String> {
+    pub(crate) fn start(&mut self, notify: Notify) -> Result<Dialling, String> {
         self.dialling = self.cluster.start_replicas(self.dialling, notify)?;
         Ok(self.dialling)
     }
 
     /// Begins again with new replicas, of which one starts late. Runs `meanwhile` before that, if the others
     /// are ready without it.
-    pub fn start_late(
+    pub(crate) fn start_late(
         &mut self,
         late: ReplicaId,
         meanwhile: impl FnOnce(&mut Self) -> Checked,
@@ -156,7 +156,7 @@ impl Trial {
     }
 
     /// Runs a test. If a replica has ended, that is the failure, whatever followed from it.
-    pub fn run(&mut self, test: &Test) -> Checked {
+    pub(crate) fn run(&mut self, test: &Test) -> Checked {
         let result = (test.run)(self);
         if matches!(result, Err(Stop::Failed(_))) {
             std::thread::sleep(EXIT_TIME);
@@ -165,7 +165,7 @@ impl Trial {
     }
 
     /// Returns the running replicas, in random order.
-    pub fn replicas(&mut self) -> Vec<ReplicaId> {
+    pub(crate) fn replicas(&mut self) -> Vec<ReplicaId> {
         let running = self.cluster.view().ids().filter(|id| self.cluster.is_up(*id));
         let mut replicas: Vec<_> = running.collect();
         self.random.shuffle(&mut replicas);
@@ -173,30 +173,30 @@ impl Trial {
     }
 
     /// Returns what the messages have shown of the instances.
-    pub fn ledger(&self) -> &Ledger {
+    pub(crate) fn ledger(&self) -> &Ledger {
         self.cluster.rules().ledger()
     }
 
     /// Returns a key that no request has used.
-    pub fn new_key(&mut self) -> String {
+    pub(crate) fn new_key(&mut self) -> String {
         self.names += 1;
         format!("k{}", self.names)
     }
 
     /// Returns a put of a value that no request has used.
-    pub fn put(&mut self, key: &str) -> Operation {
+    pub(crate) fn put(&mut self, key: &str) -> Operation {
         self.names += 1;
         Operation::put(key, &self.names.to_string())
     }
 
     /// Returns a put that interferes with nothing so far.
-    pub fn unrelated_put(&mut self) -> Operation {
+    pub(crate) fn unrelated_put(&mut self) -> Operation {
         let key = self.new_key();
         self.put(&key)
     }
 
     /// Sends operations to a replica as one call, each from a new client.
-    pub fn request(&mut self, at: ReplicaId, operations: Vec<Operation>) -> Vec<Command> {
+    pub(crate) fn request(&mut self, at: ReplicaId, operations: Vec<Operation>) -> Vec<Command> {
         let command = |operation| {
             self.requests += 1;
             // Only the identity and the number together tell requests apart.
@@ -210,7 +210,7 @@ impl Trial {
     }
 
     /// Like [`Trial::request`], and gives the replica time to send its PreAccept.
-    pub fn propose(&mut self, at: ReplicaId, operations: Vec<Operation>) -> Checked {
+    pub(crate) fn propose(&mut self, at: ReplicaId, operations: Vec<Operation>) -> Checked {
         let before = self.network.held().len();
         self.request(at, operations);
         let has_proposed = |trial: &Self| {
@@ -223,7 +223,7 @@ impl Trial {
     }
 
     /// Like [`Trial::request`], and delivers the messages that may pass. Returns whether it is answered.
-    pub fn perform(
+    pub(crate) fn perform(
         &mut self,
         at: ReplicaId,
         operations: Vec<Operation>,
@@ -237,12 +237,12 @@ impl Trial {
     }
 
     /// Returns the number of requests that running replicas have not answered.
-    pub fn open_requests(&self) -> usize {
+    pub(crate) fn open_requests(&self) -> usize {
         self.cluster.open_requests().count()
     }
 
     /// Waits up to `wait` for news, and checks those that have arrived. Returns whether there were any.
-    pub fn listen(&mut self, wait: Duration) -> Checked<bool> {
+    fn listen(&mut self, wait: Duration) -> Checked<bool> {
         let mut first = self.cluster.next_news(Duration::ZERO);
         if first.is_none() && !wait.is_zero() {
             let began = Instant::now();
@@ -272,13 +272,13 @@ impl Trial {
     }
 
     /// Delivers a message.
-    pub fn deliver(&mut self, envelope: &Envelope) -> Checked {
+    pub(crate) fn deliver(&mut self, envelope: &Envelope) -> Checked {
         self.network.deliver(envelope);
         Ok(self.cluster.pass(envelope.id)?)
     }
 
     /// Loses the messages in flight that meet a condition.
-    pub fn lose(&mut self, mut is_lost: impl FnMut(&Envelope) -> bool) -> Checked {
+    pub(crate) fn lose(&mut self, mut is_lost: impl FnMut(&Envelope) -> bool) -> Checked {
         let lost = self.network.held().iter().filter(|envelope| is_lost(envelope));
         for id in lost.map(|envelope| envelope.id).collect::<Vec<_>>() {
             self.network.remove(id);
@@ -288,7 +288,7 @@ impl Trial {
     }
 
     /// Duplicates a message in flight. Returns the id of the copy.
-    pub fn duplicate(&mut self, envelope: &Envelope) -> Checked<MessageId> {
+    pub(crate) fn duplicate(&mut self, envelope: &Envelope) -> Checked<MessageId> {
         let id = self.cluster.view().in_flight.next_copy_id(envelope.id);
         self.cluster.duplicate(envelope.id)?;
         self.network.hold(Envelope { id, ..envelope.clone() });
@@ -296,14 +296,14 @@ impl Trial {
     }
 
     /// Kills a replica, and loses the messages that it has sent.
-    pub fn crash(&mut self, replica: ReplicaId) -> Checked {
+    pub(crate) fn crash(&mut self, replica: ReplicaId) -> Checked {
         self.cluster.kill(replica)?;
         self.listen(self.network.pause())?;
         self.lose(|envelope| envelope.id.sender == replica)
     }
 
     /// Returns one of the messages that may be delivered next and meet a condition.
-    pub fn choose(&mut self, passes: impl Fn(&Envelope) -> bool) -> Option<Envelope> {
+    pub(crate) fn choose(&mut self, passes: impl Fn(&Envelope) -> bool) -> Option<Envelope> {
         let mut heads: Vec<_> = self.network.heads().filter(|envelope| passes(envelope)).collect();
         heads.sort_by_key(|envelope| (envelope.id.sender, envelope.to));
         self.random.choice(heads).cloned()
@@ -314,7 +314,7 @@ impl Trial {
     }
 
     /// Waits for the replies that are due, and then until the replicas have been quiet for a number of pauses.
-    pub fn rest(&mut self, pauses: u32) -> Checked {
+    pub(crate) fn rest(&mut self, pauses: u32) -> Checked {
         // A replica that repeats its messages is never quiet.
         let deadline = Instant::now() + self.setup.quiet;
         while Instant::now() < deadline {
@@ -329,7 +329,11 @@ impl Trial {
 
     /// Delivers to each replica one of the messages that may pass, and waits for the reactions. A reply may have
     /// none, so the wait lasts a number of pauses then. Returns whether there was a message.
-    pub fn wave(&mut self, passes: impl Fn(&Envelope) -> bool, reply_pauses: u32) -> Checked<bool> {
+    pub(crate) fn wave(
+        &mut self,
+        passes: impl Fn(&Envelope) -> bool,
+        reply_pauses: u32,
+    ) -> Checked<bool> {
         let mut longest = None;
         for to in self.cluster.view().ids() {
             while let Some(envelope) = self.choose(|own| own.to == to && passes(own)) {
@@ -357,7 +361,7 @@ impl Trial {
 
     /// Delivers the messages that may pass until a condition holds, and waits at most `limit` for it.
     /// Returns whether it holds.
-    pub fn deliver_until(
+    pub(crate) fn deliver_until(
         &mut self,
         passes: impl Fn(&Envelope) -> bool,
         is_reached: impl Fn(&Self) -> bool,
@@ -379,12 +383,12 @@ impl Trial {
 
     /// Delivers the messages that may pass until every request has its answer. Returns whether that came
     /// about.
-    pub fn await_answers(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked<bool> {
+    pub(crate) fn await_answers(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked<bool> {
         self.deliver_until(passes, |trial| trial.open_requests() == 0, self.soft_limit)
     }
 
     /// Delivers the messages that may pass in waves, until none is left. A replica has time to act on each alone.
-    pub fn settle(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked {
+    pub(crate) fn settle(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked {
         let deadline = Instant::now() + self.soft_limit;
         while Instant::now() < deadline {
             if !self.wave(&passes, PAUSES_FOR_CERTAINTY)? && !self.listen(self.network.pause())? {
@@ -395,7 +399,7 @@ impl Trial {
     }
 
     /// Delivers everything, and checks the answers. Returns them.
-    pub fn finish(&mut self) -> Checked<Answers> {
+    pub(crate) fn finish(&mut self) -> Checked<Answers> {
         let answers = self.complete()?;
         self.check_answers()?;
         Ok(answers)
@@ -421,12 +425,12 @@ impl Trial {
     }
 
     /// Checks that the answers so far are linearizable.
-    pub fn check_answers(&self) -> Checked {
+    pub(crate) fn check_answers(&self) -> Checked {
         Ok(self.cluster.unexplained_answers().into_iter().next().map_or(Ok(()), Err)?)
     }
 
     /// Finishes, and reads keys at every replica. Returns the outcome for each key.
-    pub fn read_everywhere(&mut self, keys: &[String]) -> Checked<Vec<Outcome>> {
+    pub(crate) fn read_everywhere(&mut self, keys: &[String]) -> Checked<Vec<Outcome>> {
         self.finish()?;
         let replicas = self.replicas();
         let mut reads = Vec::new();

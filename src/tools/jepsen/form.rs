@@ -10,7 +10,7 @@ pub(super) enum Form {
 }
 
 impl Form {
-    pub fn of(text: &str) -> Self {
+    pub(crate) fn of(text: &str) -> Self {
         let mut start = without_title(text);
         // Lists and tags may stand before the first map.
         loop {

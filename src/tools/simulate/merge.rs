@@ -7,7 +7,7 @@ use crate::tools::simulate::kinds::ViolationKind;
 
 /// The result of a search, as `sim --json` prints it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct SearchResult {
+pub(crate) struct SearchResult {
     #[serde(flatten)]
     counters: Map<String, Value>,
     /// The verdict over all seeds.
@@ -25,7 +25,7 @@ pub struct SearchResult {
 /// The verdict of a search. If two differ, the later one in this list covers both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum SearchVerdict {
+pub(crate) enum SearchVerdict {
     /// All runs are correct.
     Sound,
     /// The check of some histories reached its limit.
@@ -39,7 +39,7 @@ pub enum SearchVerdict {
 impl SearchResult {
     /// Returns the result of one search through the seeds of both. Fails if the searches have
     /// different options, or a seed in common.
-    pub fn merge(mut self, other: Self) -> Result<Self, String> {
+    pub(crate) fn merge(mut self, other: Self) -> Result<Self, String> {
         if self.options != other.options {
             return Err(format!("the options {} differ from {}", other.options, self.options));
         }

@@ -15,7 +15,7 @@ use epaxos_protocol::event::Rule;
 
 impl SearchReport {
     /// Summarizes the result in one line.
-    pub fn verdict(&self) -> String {
+    pub(crate) fn verdict(&self) -> String {
         if let Some(Failure { plan, finding, .. }) = &self.failure {
             return format!("violation of {} with seed {}", finding.property, plan.seed);
         }
@@ -48,7 +48,7 @@ impl SearchReport {
     }
 
     /// Formats the coverage as text, one counter per line.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         let mut text = String::new();
         for (name, count) in rows(&self.coverage) {
             writeln!(text, "{name:<24}{count:>14}").expect("infallible");
@@ -73,7 +73,7 @@ impl SearchReport {
     }
 
     /// Formats the result as one JSON object.
-    pub fn to_json(&self) -> Value {
+    pub(crate) fn to_json(&self) -> Value {
         let coverage = &self.coverage;
         let mut json: Map<_, _> = rows(coverage)
             .into_iter()

@@ -16,7 +16,7 @@ use terminput_crossterm::to_crossterm;
 
 /// An input from the terminal.
 #[derive(Clone, Debug, PartialEq)]
-pub enum TerminalInput {
+pub(crate) enum TerminalInput {
     /// The user pressed a key, used the mouse or pasted text.
     Event(Event),
     /// The lightness of the terminal's background, from 0.0 (black) to 1.0 (white).
@@ -37,7 +37,7 @@ pub enum TerminalInput {
 
 /// Converts bytes to inputs, and keeps incomplete sequences.
 #[derive(Debug, Default)]
-pub struct Parser {
+pub(crate) struct Parser {
     /// The bytes that are not processed yet.
     pending: Vec<u8>,
     /// The number of pending bytes already searched for the end of a paste.
@@ -67,7 +67,7 @@ enum Prefix {
 
 impl Parser {
     /// Adds bytes, and returns the complete inputs.
-    pub fn take(&mut self, bytes: &[u8]) -> Vec<TerminalInput> {
+    pub(crate) fn take(&mut self, bytes: &[u8]) -> Vec<TerminalInput> {
         let Some(first) = bytes.first() else { return Vec::new() };
         if std::mem::take(&mut self.late) && b"[]OPX^_".contains(first) {
             self.pending.push(ESC);
@@ -79,7 +79,7 @@ impl Parser {
 
     /// Returns the time to wait for more bytes before a call to [`Parser::time_out`]. Returns
     /// `None` if no timeout is necessary.
-    pub fn timeout(&self) -> Option<Duration> {
+    pub(crate) fn timeout(&self) -> Option<Duration> {
         if self.pending.is_empty() {
             return self.late.then_some(LATE_TIMEOUT);
         }
@@ -94,7 +94,7 @@ impl Parser {
     }
 
     /// Processes ambiguous bytes as typed text, because no more bytes have arrived in time.
-    pub fn time_out(&mut self) -> Vec<TerminalInput> {
+    pub(crate) fn time_out(&mut self) -> Vec<TerminalInput> {
         self.late = self.pending == [ESC];
         if self.pending.is_empty() { Vec::new() } else { self.advance(true) }
     }

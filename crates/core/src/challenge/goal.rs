@@ -20,7 +20,7 @@ pub(super) struct GoalPart {
 }
 
 impl GoalPart {
-    pub fn new(line: usize, text: &str) -> Self {
+    pub(crate) fn new(line: usize, text: &str) -> Self {
         Self {
             line,
             text: text.to_owned(),
@@ -31,7 +31,7 @@ impl GoalPart {
     }
 
     /// Adds the condition of an `expect` line.
-    pub fn expect(&mut self, line: usize, words: &str) -> Result<(), String> {
+    pub(crate) fn expect(&mut self, line: usize, words: &str) -> Result<(), String> {
         let expectation = Expectation::parse(line, words)?;
         if expectation.is_about_output() {
             return Err("moves print nothing; use trace in place of said".to_owned());
@@ -41,7 +41,7 @@ impl GoalPart {
     }
 
     /// Adds the condition of a `find` line.
-    pub fn find(&mut self, words: &str) -> Result<(), String> {
+    pub(crate) fn find(&mut self, words: &str) -> Result<(), String> {
         match self.moment.replace(Goal::parse(words)?) {
             None => Ok(()),
             Some(_) => Err("a goal has one find; begin another goal for this one".to_owned()),
@@ -49,7 +49,7 @@ impl GoalPart {
     }
 
     /// Adds the condition of a `violation` line.
-    pub fn violates(&mut self, name: &str) -> Result<(), String> {
+    pub(crate) fn violates(&mut self, name: &str) -> Result<(), String> {
         let property = Property::ALL.into_iter().find(|own| own.name().eq_ignore_ascii_case(name));
         let names = Property::ALL.map(Property::name).join(", ");
         let unknown = || format!("unknown property \"{name}\"; the properties are {names}");
@@ -59,17 +59,17 @@ impl GoalPart {
         }
     }
 
-    pub fn has_conditions(&self) -> bool {
+    pub(crate) fn has_conditions(&self) -> bool {
         self.moment.is_some() || self.violation.is_some() || !self.expectations.is_empty()
     }
 
     /// Whether the part stays true once it has been.
-    pub fn lasts(&self) -> bool {
+    pub(crate) fn lasts(&self) -> bool {
         self.moment.is_some()
     }
 
     /// Whether the conditions hold after the last step. `trace` has the lines of the whole run.
-    pub fn holds(&self, cluster: &mut SimulatedCluster, trace: &[String]) -> bool {
+    pub(crate) fn holds(&self, cluster: &mut SimulatedCluster, trace: &[String]) -> bool {
         let view = cluster.view();
         let is_now = |moment: &Goal| {
             (!moment.violation || !cluster.violations().is_empty())

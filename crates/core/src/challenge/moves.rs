@@ -44,7 +44,7 @@ enum MoveKind {
 
 impl AllowedMove {
     /// Parses the name of a command, or a whole command that acts on a replica.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let (kind, at) = match text {
             "deliver" => (MoveKind::Deliver, None),
             "drop" => (MoveKind::Drop, None),
@@ -63,12 +63,12 @@ impl AllowedMove {
     }
 
     /// Whether the move can be made only once.
-    pub fn is_proposal(&self) -> bool {
+    pub(crate) fn is_proposal(&self) -> bool {
         matches!(self.kind, MoveKind::Propose(_))
     }
 
     /// Whether a step is this move. `view` is the cluster before the step.
-    pub fn allows(&self, step: &ReplayStep, view: &View) -> bool {
+    pub(crate) fn allows(&self, step: &ReplayStep, view: &View) -> bool {
         let is_down = || view.replicas.get(step.replica.index()).is_some_and(|to| !to.up);
         let is_of_kind = match (&self.kind, &step.input) {
             (MoveKind::Deliver, ReplayInput::Deliver(_))
@@ -89,7 +89,7 @@ impl AllowedMove {
     }
 
     /// Returns the ways to make this move now.
-    pub fn possible(&self, view: &View) -> Vec<PossibleMove> {
+    pub(crate) fn possible(&self, view: &View) -> Vec<PossibleMove> {
         let text = &self.text;
         let is_ready = |id: &ReplicaId| {
             let replica = view.replica(*id);

@@ -64,7 +64,7 @@ impl DecisionChecker {
     }
 
     /// Records that steps are missing. The checker then examines only later proposals.
-    pub fn record_gap(&mut self) {
+    pub(crate) fn record_gap(&mut self) {
         self.begin_again();
         self.last_gap = Some(self.report.at);
     }

@@ -47,7 +47,7 @@ pub(super) struct EpochChecks {
 type Checked = Result<(), (Property, String)>;
 
 impl Epochs {
-    pub fn new(quorums: Quorums) -> Self {
+    pub(crate) fn new(quorums: Quorums) -> Self {
         let size = quorums.replicas();
         Self {
             all: vec![EpochChecks::new(quorums, Executions::new(size))],
@@ -57,17 +57,17 @@ impl Epochs {
     }
 
     /// Returns the executions of the latest epoch. They know the effects of all earlier commands.
-    pub fn executions(&self) -> &Executions {
+    pub(crate) fn executions(&self) -> &Executions {
         &self.all.last().expect("a run has epoch 0").executions
     }
 
     /// Returns the epoch of a replica and its quorums. `None` while the replica joins.
-    pub fn place(&self, replica: ReplicaId) -> Option<(u64, Quorums)> {
+    pub(crate) fn place(&self, replica: ReplicaId) -> Option<(u64, Quorums)> {
         self.places[replica.index()].map(|number| (number as u64, self.all[number].quorums))
     }
 
     /// Checks a fact against the rules of a change. Returns the epoch to which it belongs.
-    pub fn observe(
+    pub(crate) fn observe(
         &mut self,
         replica: ReplicaId,
         fact: &Fact<'_>,

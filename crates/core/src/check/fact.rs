@@ -134,7 +134,7 @@ pub struct Record<'a> {
 
 impl<'a> Fact<'a> {
     /// Returns the instance if the fact concerns its decision, and `None` for all other facts.
-    pub fn consensus_instance(&self) -> Option<InstanceId> {
+    pub(crate) fn consensus_instance(&self) -> Option<InstanceId> {
         match self {
             Fact::Proposed { instance, .. }
             | Fact::Joined { instance, .. }
@@ -157,7 +157,7 @@ impl<'a> Fact<'a> {
     }
 
     /// Returns the facts of a step, in order.
-    pub fn of(step: &'a Step) -> impl Iterator<Item = Fact<'a>> {
+    pub(crate) fn of(step: &'a Step) -> impl Iterator<Item = Fact<'a>> {
         let input = match step.input {
             StepInput::Crash | StepInput::Panic(_) => Some(Fact::Crashed),
             StepInput::Restart => Some(Fact::Restarted),
@@ -176,13 +176,13 @@ impl<'a> Fact<'a> {
     }
 
     /// Returns the fact that a replica has given this answer.
-    pub fn of_reply(reply: &'a Reply) -> Fact<'a> {
+    fn of_reply(reply: &'a Reply) -> Fact<'a> {
         Fact::Replied { command: &reply.command, outcome: &reply.outcome }
     }
 
     /// Returns the fact that a sent message reveals, if any.
     #[inline]
-    pub fn of_message(message: &'a Message) -> Option<Fact<'a>> {
+    fn of_message(message: &'a Message) -> Option<Fact<'a>> {
         match message {
             Message::PreAccept(message) => Some(Fact::SentPreAccept {
                 instance: message.instance,
@@ -214,7 +214,7 @@ impl<'a> Fact<'a> {
 
     /// Returns the fact that an event reveals, if any.
     #[inline]
-    pub fn of_event(event: &'a Event) -> Option<Fact<'a>> {
+    fn of_event(event: &'a Event) -> Option<Fact<'a>> {
         match event {
             Event::Status(change) => Some(Fact::Recorded(Record {
                 instance: change.instance,

@@ -114,7 +114,7 @@ impl Checker {
 
     /// Records that the monitor skipped steps before the step or event `at`. The checker ignores
     /// everything from there on.
-    pub fn skip_from(&mut self, at: u64) {
+    fn skip_from(&mut self, at: u64) {
         self.skipped_from.get_or_insert(at);
     }
 
@@ -161,7 +161,7 @@ impl Checker {
 
     /// Declares that replicas answer clients before execution. Then the run does not guarantee the
     /// order that clients see. Traces need this because they do not contain the configuration.
-    pub fn expect_early_answers(&mut self) {
+    fn expect_early_answers(&mut self) {
         self.linearizable = false;
     }
 
@@ -173,7 +173,7 @@ impl Checker {
 
     /// Declares that the replicas keep their stores in a crash, because their hosts store them.
     /// Otherwise a restarted replica executes its log again until it has reported its progress.
-    pub fn expect_stored_state(&mut self) {
+    pub(crate) fn expect_stored_state(&mut self) {
         self.epochs.all[0].executions.keep_stores();
     }
 
@@ -208,7 +208,7 @@ impl Checker {
     }
 
     /// Adds a fault of the network to the [history](Checker::client_history).
-    pub fn record_fault(&mut self, description: String) {
+    pub(crate) fn record_fault(&mut self, description: String) {
         self.history.record_fault(description);
     }
 
@@ -228,7 +228,7 @@ impl Checker {
     }
 
     /// Whether clients have made too many requests to search for a linear order.
-    pub fn has_long_history(&self) -> bool {
+    fn has_long_history(&self) -> bool {
         self.history.is_shortened()
     }
 

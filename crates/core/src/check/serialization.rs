@@ -25,7 +25,7 @@ pub(super) struct Groups<'a> {
 }
 
 impl<'a> Groups<'a> {
-    pub fn of(operations: impl Iterator<Item = &'a Operation> + Clone) -> Self {
+    pub(crate) fn of(operations: impl Iterator<Item = &'a Operation> + Clone) -> Self {
         let tying = operations.clone().filter(|operation| operation.ties_keys());
         let named: BTreeSet<_> =
             tying.clone().flat_map(Operation::accesses).map(|it| it.0).collect();

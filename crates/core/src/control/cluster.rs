@@ -221,7 +221,7 @@ impl Proposer {
     }
 
     /// Creates commands for proposals. A proposal without a request name gets the next one.
-    pub fn name(&mut self, proposals: Vec<ProposedOperation>) -> Vec<Command> {
+    pub(crate) fn name(&mut self, proposals: Vec<ProposedOperation>) -> Vec<Command> {
         let name = |ProposedOperation { operation, request }| Command {
             request: request.unwrap_or_else(|| self.next_request()),
             operation,
@@ -230,7 +230,7 @@ impl Proposer {
     }
 
     /// Returns whether a request has the client name of this proposer.
-    pub fn is_own(&self, request: &RequestId) -> bool {
+    pub(crate) fn is_own(&self, request: &RequestId) -> bool {
         request.client == Client::Named(self.name.clone())
     }
 
@@ -240,7 +240,7 @@ impl Proposer {
     }
 
     /// Records commands from another source, so that their request numbers are not used again.
-    pub fn note(&mut self, commands: &[Command]) {
+    pub(crate) fn note(&mut self, commands: &[Command]) {
         let own = |it: &&Command| self.is_own(&it.request);
         let last = commands.iter().filter(own).map(|command| command.request.number).max();
         self.proposals = self.proposals.max(last.unwrap_or(0));

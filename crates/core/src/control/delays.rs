@@ -22,7 +22,7 @@ pub struct Delays {
 impl Delays {
     /// Returns why the gate holds a message now, or `None` if the message may continue. The delay of
     /// the message starts at the first call, and starts again when its duration changes.
-    pub fn held_by(
+    pub(crate) fn held_by(
         &mut self,
         conditions: &NetworkConditions,
         envelope: &Envelope,
@@ -78,14 +78,19 @@ impl Delays {
     }
 
     /// Ends the delay of a message now, although the conditions still delay it.
-    pub fn finish(&mut self, conditions: &NetworkConditions, envelope: &Envelope, now: Time) {
+    pub(crate) fn finish(
+        &mut self,
+        conditions: &NetworkConditions,
+        envelope: &Envelope,
+        now: Time,
+    ) {
         self.forget(envelope.id);
         let delay = conditions.delay_of(envelope);
         self.ends.extend(delay.map(|delay| (envelope.id, (delay, now))));
     }
 
     /// Delays a duplicate until the delay of the original ends.
-    pub fn share(&mut self, original: MessageId, copy: MessageId, held: HeldBy) {
+    pub(crate) fn share(&mut self, original: MessageId, copy: MessageId, held: HeldBy) {
         self.forget(copy);
         if let Some(end) = self.ends.get(&original).copied() {
             self.ends.insert(copy, end);
@@ -94,7 +99,7 @@ impl Delays {
     }
 
     /// Removes a message that has left its gate.
-    pub fn forget(&mut self, id: MessageId) {
+    pub(crate) fn forget(&mut self, id: MessageId) {
         if let Some((_, end)) = self.ends.remove(&id) {
             self.waiting.remove(&(end, id));
         }

@@ -61,24 +61,24 @@ impl Gate {
     }
 
     /// Returns the current network conditions.
-    pub fn conditions(&self) -> &NetworkConditions {
+    pub(crate) fn conditions(&self) -> &NetworkConditions {
         &self.conditions
     }
 
     /// Holds a message that was about to be delivered when the cluster paused. If it had a delay,
     /// the delay stays over.
-    pub fn hold(&mut self, envelope: Envelope, now: Time) -> Held {
+    pub(crate) fn hold(&mut self, envelope: Envelope, now: Time) -> Held {
         self.delays.finish(&self.conditions, &envelope, now);
         self.insert(envelope, HeldBy::Pause)
     }
 
     /// Returns whether the held messages exceed their memory limit.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.bytes > BYTES_MAX && self.held.len() > 1
     }
 
     /// Returns all held messages in order of arrival, each with the reason.
-    pub fn held(&self) -> Vec<(Envelope, HeldBy)> {
+    pub(crate) fn held(&self) -> Vec<(Envelope, HeldBy)> {
         self.held.values().cloned().collect()
     }
 
@@ -142,7 +142,7 @@ impl Gate {
     }
 
     /// Returns how often a message that leaves the gate reaches the replica.
-    pub fn delivery_of(&self, envelope: &Envelope) -> Delivery {
+    pub(crate) fn delivery_of(&self, envelope: &Envelope) -> Delivery {
         if self.open { Delivery::Once } else { self.conditions.delivery_of(envelope) }
     }
 

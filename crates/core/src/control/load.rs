@@ -31,7 +31,7 @@ pub struct LoadGenerator {
 
 /// The commands of a load since its start.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LoadProgress {
+pub(crate) struct LoadProgress {
     /// The number of proposed commands.
     pub proposed: u64,
     /// The number of commands that no replica could take when they were due.
@@ -156,12 +156,12 @@ impl LoadGenerator {
     }
 
     /// Returns the number of commands without an answer.
-    pub fn open(&self) -> usize {
+    pub(crate) fn open(&self) -> usize {
         self.open.len()
     }
 
     /// Returns the counts of the present load.
-    pub fn progress(&self) -> &LoadProgress {
+    pub(crate) fn progress(&self) -> &LoadProgress {
         &self.progress
     }
 }

@@ -19,7 +19,7 @@ pub enum MemberChange {
 
 /// An admitted change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PlannedChange {
+pub(crate) struct PlannedChange {
     /// The new members that do not wait to join yet, and must be created first.
     pub wipes: Vec<(ReplicaId, Incarnation)>,
     /// The request.
@@ -29,7 +29,7 @@ pub struct PlannedChange {
 impl MemberChange {
     /// Plans the request to the replica with these options and this state. New replicas get the
     /// incarnations from `fresh` on.
-    pub fn plan(
+    pub(crate) fn plan(
         self,
         options: &Options,
         own: &Membership,
@@ -70,7 +70,7 @@ impl MemberChange {
 
 /// Returns an incarnation that none of these replicas has, or has had. Scripts count from 1, so that
 /// they print the same in every run. The random incarnations of processes lie far above.
-pub fn fresh_incarnation<'a>(replicas: impl Iterator<Item = &'a Membership>) -> Incarnation {
+pub(crate) fn fresh_incarnation<'a>(replicas: impl Iterator<Item = &'a Membership>) -> Incarnation {
     let known = replicas.flat_map(|it| {
         let members = it.epoch.iter().chain(it.decision()).flat_map(|epoch| &epoch.members);
         members.map(|member| member.incarnation).chain([it.incarnation])

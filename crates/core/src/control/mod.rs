@@ -21,7 +21,7 @@ pub mod error;
 pub mod free_run;
 pub mod gate;
 pub mod load;
-pub mod members;
+pub(crate) mod members;
 pub mod node_gate;
 pub mod pending_input;
 pub mod request;

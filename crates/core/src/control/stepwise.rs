@@ -119,7 +119,7 @@ pub trait Stepwise: Cluster + Sized {
 }
 
 /// Returns the oldest message at a gate that is held neither by a rule nor by a delay.
-pub fn next_to_deliver(cluster: &impl Cluster) -> Option<MessageId> {
+pub(crate) fn next_to_deliver(cluster: &impl Cluster) -> Option<MessageId> {
     let held = cluster.in_flight().held().find(|flight| flight.held == Some(HeldBy::Pause));
     held.map(|flight| flight.envelope.id)
 }

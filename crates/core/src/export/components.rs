@@ -10,10 +10,10 @@ use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::keys::Keys;
 
 /// Instances with their state. It is `None` if no replica knows the instance.
-pub type Nodes<'a> = BTreeMap<InstanceId, Option<&'a InstanceView>>;
+pub(crate) type Nodes<'a> = BTreeMap<InstanceId, Option<&'a InstanceView>>;
 
 /// The part of a component that a graph shows.
-pub struct Component {
+pub(crate) struct Component {
     /// The shown members, in the order of execution.
     pub members: Vec<InstanceId>,
     /// The number of all members.
@@ -25,12 +25,12 @@ pub struct Component {
 
 impl Component {
     /// Whether the graph lacks members, or may lack some.
-    pub fn is_partial(&self) -> bool {
+    pub(crate) fn is_partial(&self) -> bool {
         self.size > 1 && (self.members.len() < self.size || !self.is_exact)
     }
 
     /// Returns `component of 40`, and how many members a graph shows if it lacks some.
-    pub fn caption(&self) -> String {
+    pub(crate) fn caption(&self) -> String {
         let more = if self.is_exact { "" } else { " or more" };
         let shown = self.is_partial().then(|| format!(", {} shown", self.members.len()));
         format!("component of {}{more}{}", self.size, shown.unwrap_or_default())
@@ -39,7 +39,7 @@ impl Component {
 
 /// Returns the components of some instances, dependencies first. An executed instance has the component
 /// that a replica has reported. For the others, the search includes up to `most` unexecuted instances.
-pub fn of(view: &View, nodes: &Nodes, most: usize) -> Vec<Component> {
+pub(crate) fn of(view: &View, nodes: &Nodes, most: usize) -> Vec<Component> {
     let reported = |id: InstanceId| {
         view.instance(id).into_iter().flatten().find_map(|known| known.component.as_deref())
     };
@@ -80,7 +80,7 @@ pub fn of(view: &View, nodes: &Nodes, most: usize) -> Vec<Component> {
 ///
 /// The execution of a replica finds them. It needs rows without gaps, so each known instance takes
 /// its position among those of its row as its slot. An unknown instance has no edges.
-pub fn strongly_connected(nodes: &Nodes) -> Vec<Vec<InstanceId>> {
+pub(crate) fn strongly_connected(nodes: &Nodes) -> Vec<Vec<InstanceId>> {
     let (mut components, mut rows) = (Vec::new(), vec![Vec::new(); REPLICAS_MAX]);
     for (id, own) in nodes {
         match own {

@@ -13,7 +13,7 @@ use crate::observe::view::View;
 /// Exports the counters. They cover the whole run, including entries that the log no longer keeps.
 /// The last rows give the size of the log and the number of those entries. An unknown counter has
 /// empty cells.
-pub fn text(view: &View) -> String {
+pub(crate) fn text(view: &View) -> String {
     let total = rows(&view.total().to_json());
     let replicas: Vec<_> =
         view.replicas.iter().map(|replica| rows(&replica.counters.to_json())).collect();

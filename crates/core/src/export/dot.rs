@@ -9,7 +9,7 @@ use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 
 /// Exports the graph.
-pub fn text(view: &View) -> String {
+pub(crate) fn text(view: &View) -> String {
     let graph = DependencyGraph::of(view, INSTANCES_MAX);
     let mut text = String::new();
     write(&mut text, &graph).expect("strings take any text");

@@ -6,11 +6,11 @@ use std::fmt::Write;
 use crate::export::text::escape;
 
 /// A position in pixels, from the top left corner.
-pub type Point = (usize, usize);
+pub(crate) type Point = (usize, usize);
 
 /// An SVG picture that grows with its content.
 #[derive(Default)]
-pub struct Figure {
+pub(crate) struct Figure {
     lines: String,
     /// Texts lie above all lines.
     texts: String,
@@ -19,13 +19,13 @@ pub struct Figure {
 
 impl Figure {
     /// Draws a line. `class` names styles of [`STYLE`].
-    pub fn line(&mut self, class: &str, (x1, y1): Point, (x2, y2): Point) {
+    pub(crate) fn line(&mut self, class: &str, (x1, y1): Point, (x2, y2): Point) {
         self.include((x1.max(x2), y1.max(y2)));
         let _ = writeln!(self.lines, r#"<path class="{class}" d="M{x1} {y1}L{x2} {y2}"/>"#);
     }
 
     /// Writes a text that begins at a point, vertically centred.
-    pub fn text(&mut self, class: &str, (x, y): Point, words: &str) {
+    pub(crate) fn text(&mut self, class: &str, (x, y): Point, words: &str) {
         self.include((x + 7 * words.chars().count(), y));
         let (y, words) = (y + 4, escape(words));
         let _ = writeln!(self.texts, r#"<text class="{class}" x="{x}" y="{y}">{words}</text>"#);
@@ -36,7 +36,7 @@ impl Figure {
     }
 
     /// Returns the file, with notes below the content.
-    pub fn finish(mut self, title: &str, notes: impl IntoIterator<Item = String>) -> String {
+    pub(crate) fn finish(mut self, title: &str, notes: impl IntoIterator<Item = String>) -> String {
         for note in notes {
             self.text("note", (12, self.size.1.max(12) + 2), &note);
         }

@@ -18,10 +18,10 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 
 /// The outgoing edges of each instance.
-pub type Edges = BTreeMap<InstanceId, BTreeSet<InstanceId>>;
+pub(crate) type Edges = BTreeMap<InstanceId, BTreeSet<InstanceId>>;
 
 /// A part of the dependency graph.
-pub struct DependencyGraph<'a> {
+pub(crate) struct DependencyGraph<'a> {
     /// The instances with their best known state. The state is `None` if no replica knows the
     /// instance and another instance depends on it.
     pub nodes: Nodes<'a>,
@@ -41,7 +41,7 @@ pub struct DependencyGraph<'a> {
 
 impl<'a> DependencyGraph<'a> {
     /// Returns the graph of the latest instances, at most `most`.
-    pub fn of(view: &'a View, most: usize) -> Self {
+    pub(crate) fn of(view: &'a View, most: usize) -> Self {
         let known = known(view);
         let missing = missing(view, known.len().saturating_sub(most));
         Self { missing, ..Self::among(view, latest(known, most), usize::MAX) }
@@ -50,7 +50,7 @@ impl<'a> DependencyGraph<'a> {
     /// Returns the graph of some instances, without naming the missing parts. Its components take
     /// `searched` unexecuted instances of each replica into account. The time does not depend on the length
     /// of the run.
-    pub fn among(
+    pub(crate) fn among(
         view: &'a View,
         kept: BTreeMap<InstanceId, &'a InstanceView>,
         searched: usize,
@@ -76,7 +76,7 @@ impl<'a> DependencyGraph<'a> {
     /// Returns a smaller set of edges with the same reachability. It keeps one edge between two
     /// components, all edges within a small component, and enough edges within a large component
     /// for all its members to reach each other.
-    pub fn reduced(&self) -> Edges {
+    pub(crate) fn reduced(&self) -> Edges {
         // Each component follows all its dependencies.
         let components = strongly_connected(&self.nodes);
         let mut part = BTreeMap::new();
@@ -122,7 +122,7 @@ impl<'a> DependencyGraph<'a> {
     }
 
     /// Returns the description of an instance, line by line.
-    pub fn words(&self, id: InstanceId, most: usize) -> Vec<String> {
+    pub(crate) fn words(&self, id: InstanceId, most: usize) -> Vec<String> {
         let Some(own) = self.nodes.get(&id).copied().flatten() else {
             let unknown = if self.is_inferred { "unknown" } else { "unknown to all replicas" };
             return vec![id.to_string(), unknown.to_owned()];
@@ -139,7 +139,7 @@ impl<'a> DependencyGraph<'a> {
 
     /// Returns a function that names the [cause](crate::observe::interference::Interference) of each edge
     /// from an instance. The text is empty if no replica knows the other end.
-    pub fn causes(&self, from: InstanceId) -> impl Fn(InstanceId) -> String {
+    pub(crate) fn causes(&self, from: InstanceId) -> impl Fn(InstanceId) -> String {
         let payload = |id: InstanceId| self.nodes.get(&id).copied().flatten().map(|it| &it.payload);
         let keys = payload(from).map(AccessedKeys::of);
         move |to| {
@@ -151,7 +151,7 @@ impl<'a> DependencyGraph<'a> {
     }
 
     /// Returns the description of a component with several members.
-    pub fn caption(&self, component: &Component) -> String {
+    pub(crate) fn caption(&self, component: &Component) -> String {
         let (members, caption) = (&component.members, component.caption());
         let places: Vec<u64> =
             members.iter().filter_map(|id| self.order.get(id).copied()).collect();
@@ -166,7 +166,7 @@ impl<'a> DependencyGraph<'a> {
     }
 
     /// Returns the legend of the graph and its missing parts, one phrase each.
-    pub fn about(&self) -> Vec<String> {
+    pub(crate) fn about(&self) -> Vec<String> {
         let mut about = vec!["arrows point to dependencies".to_owned()];
         if !self.is_inferred {
             about[0] += "; positions give the order of execution at ";
@@ -281,7 +281,7 @@ fn order(
 }
 
 /// Describes the start of an epoch. Dependencies name its slots, although no log has an instance there.
-pub fn epoch_start(epoch: &Epoch) -> String {
+pub(crate) fn epoch_start(epoch: &Epoch) -> String {
     format!(
         "epoch {} began after the cut {}, in the slots {}",
         epoch.number,

@@ -19,7 +19,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 
 /// Exports the newest log entries that fit, and the messages in flight.
-pub fn text(view: &View) -> String {
+pub(crate) fn text(view: &View) -> String {
     let replicas = view.replicas.len();
     let mut head = format!("sequenceDiagram\n    participant {CLIENTS}\n");
     for replica in ReplicaId::all(replicas) {

@@ -17,7 +17,7 @@ use crate::observe::view::View;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 
 /// Exports the entries that the log keeps.
-pub fn text(view: &View) -> String {
+pub(crate) fn text(view: &View) -> String {
     let mut text = format!("{PATTERN}\n\n");
     let mut clocks = Clocks::new(view);
     // ShiViz rejects a file without events.

@@ -16,7 +16,7 @@ use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 
 /// Exports the graph as SVG.
-pub fn text(view: &View) -> String {
+pub(crate) fn text(view: &View) -> String {
     let graph = DependencyGraph::of(view, INSTANCES_MAX);
     let edges = graph.reduced();
     let words = graph.nodes.keys().map(|id| (*id, graph.words(*id, BOX_CHARACTERS_MAX)));

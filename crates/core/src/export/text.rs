@@ -12,7 +12,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 
 /// Returns a text on one line, shortened to `most` characters.
-pub fn one_line(text: &str, most: usize) -> String {
+pub(crate) fn one_line(text: &str, most: usize) -> String {
     let mut line: String = shown::on_one_line(text).chars().take(most).collect();
     if text.chars().nth(most).is_some() {
         line.pop();
@@ -30,7 +30,7 @@ pub fn escape(words: &str) -> String {
 }
 
 /// Returns a short name for the input of a step.
-pub fn label(entry: &Entry) -> String {
+pub(crate) fn label(entry: &Entry) -> String {
     match (&entry.step.input, entry.step.input.message()) {
         (StepInput::Propose(commands), _) => payload(&Payload::Commands(commands[..].into()), 20),
         (StepInput::Deliver(_), Some(sent)) => message(sent),
@@ -40,19 +40,19 @@ pub fn label(entry: &Entry) -> String {
 }
 
 /// Returns a short name for a message.
-pub fn message(sent: &Envelope) -> String {
+pub(crate) fn message(sent: &Envelope) -> String {
     let kind = sent.message.kind();
     sent.message.instance().real().map_or_else(|| kind.to_string(), |id| format!("{kind} {id}"))
 }
 
 /// Returns the name of a replica, with its site if it has one.
-pub fn lane(view: &View, id: ReplicaId) -> String {
+pub(crate) fn lane(view: &View, id: ReplicaId) -> String {
     let topology = view.conditions.topology.as_ref();
     topology.map_or_else(|| id.to_string(), |topology| format!("{id} {}", topology.site(id)))
 }
 
 /// Returns all trace lines of an entry, on one line.
-pub fn entry(entry: &Arc<Entry>, most: usize) -> String {
+pub(crate) fn entry(entry: &Arc<Entry>, most: usize) -> String {
     let mut text = String::new();
     for line in TraceLine::of(entry, 0) {
         if text.len() > most * BYTES_PER_CHARACTER {
@@ -70,7 +70,7 @@ pub fn entry(entry: &Arc<Entry>, most: usize) -> String {
 }
 
 /// Formats a payload. Shows a batch by its first operation.
-pub fn payload(payload: &Payload, most: usize) -> String {
+pub(crate) fn payload(payload: &Payload, most: usize) -> String {
     let mut commands = payload.commands().iter();
     let Some(first) = commands.next() else { return payload.to_string() };
     let first = one_line(&first.to_string(), most);
@@ -81,12 +81,12 @@ pub fn payload(payload: &Payload, most: usize) -> String {
 }
 
 /// Returns "is" or "are" for a number of things.
-pub fn are<N: Copy + PartialEq + From<u8>>(count: N) -> &'static str {
+pub(crate) fn are<N: Copy + PartialEq + From<u8>>(count: N) -> &'static str {
     if count == N::from(1) { "is" } else { "are" }
 }
 
 /// Returns how many steps the log no longer keeps, if any.
-pub fn forgotten(view: &View) -> Option<String> {
+pub(crate) fn forgotten(view: &View) -> Option<String> {
     match view.log.truncated() {
         0 => None,
         lost => Some(format!(
@@ -99,7 +99,7 @@ pub fn forgotten(view: &View) -> Option<String> {
 
 /// Returns what the monitor has not seen: skipped steps, or the inner state of another
 /// implementation.
-pub fn skipped(view: &View) -> Option<String> {
+pub(crate) fn skipped(view: &View) -> Option<String> {
     match view.total().skipped {
         0 => view.config.external.then(|| {
             "inferred from messages: executions, stores and timers are unknown".to_owned()

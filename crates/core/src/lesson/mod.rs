@@ -14,7 +14,7 @@
 pub mod expectation;
 mod markup;
 pub(crate) mod near_miss;
-pub mod parse;
+pub(crate) mod parse;
 pub mod play;
 mod saved_answers;
 pub mod side_pane;
@@ -173,4 +173,4 @@ pub fn find_lesson(word: &str) -> Option<usize> {
 }
 
 /// The largest number of choices: one for each letter from `a` to `e`.
-pub const CHOICES_MAX: usize = 5;
+const CHOICES_MAX: usize = 5;

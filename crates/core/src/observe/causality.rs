@@ -11,18 +11,18 @@ pub struct VectorClock([u32; REPLICAS_MAX]);
 
 impl VectorClock {
     /// Counts one more step of `replica`.
-    pub fn tick(&mut self, replica: ReplicaId) {
+    pub(crate) fn tick(&mut self, replica: ReplicaId) {
         let count = &mut self.0[replica.index()];
         *count = count.saturating_add(1);
     }
 
     /// Adds the past of another event.
-    pub fn join(&mut self, other: &VectorClock) {
+    pub(crate) fn join(&mut self, other: &VectorClock) {
         self.0.iter_mut().zip(other.0).for_each(|(mine, theirs)| *mine = (*mine).max(theirs));
     }
 
     /// Returns how many steps of `replica` are in this past.
-    pub fn of(&self, replica: ReplicaId) -> u32 {
+    pub(crate) fn of(&self, replica: ReplicaId) -> u32 {
         self.0[replica.index()]
     }
 

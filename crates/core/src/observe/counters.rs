@@ -342,7 +342,11 @@ impl Counters {
 
 /// Returns the duration of something that ended at `now`, if the clock has measured it. A clock
 /// that stands still, as during a pause, measures nothing.
-pub fn measured(took: Option<Duration>, now: Time, paused_at: Option<Time>) -> Option<Duration> {
+pub(crate) fn measured(
+    took: Option<Duration>,
+    now: Time,
+    paused_at: Option<Time>,
+) -> Option<Duration> {
     took.filter(|took| !took.is_zero() && paused_at.is_none_or(|paused| now.since(paused) > *took))
 }
 

@@ -119,7 +119,7 @@ impl<'a> EventFields<'a> {
 
     /// Whether it is an entry of this key, or one of its commands may read or write the key. A list may
     /// read every key with its prefix.
-    pub fn accesses_key(&self, key: &str) -> bool {
+    pub(crate) fn accesses_key(&self, key: &str) -> bool {
         if self.key == Some(key) {
             return true;
         }

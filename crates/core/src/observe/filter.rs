@@ -23,7 +23,7 @@ pub struct Filter {
 
 impl Filter {
     /// Whether the message matches.
-    pub fn matches(&self, envelope: &Envelope) -> bool {
+    pub(crate) fn matches(&self, envelope: &Envelope) -> bool {
         let message = &envelope.message;
         self.kind.is_none_or(|kind| kind == message.kind())
             && self.from.is_none_or(|from| from == envelope.id.sender)

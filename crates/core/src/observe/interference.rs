@@ -90,7 +90,7 @@ pub fn namesake<'a>(payload: &'a Payload, beside: Option<&Payload>) -> Option<&'
 const COMMANDS_SEARCHED: usize = 256;
 
 /// The most keys that the cause of an edge names.
-pub const KEYS_NAMED: usize = 2;
+const KEYS_NAMED: usize = 2;
 
 #[cfg(test)]
 mod tests {

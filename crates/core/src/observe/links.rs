@@ -104,7 +104,7 @@ impl Delay {
     }
 
     /// Maps a random number to a delay, to the microsecond.
-    pub fn sample(self, random: u64) -> Duration {
+    pub(crate) fn sample(self, random: u64) -> Duration {
         let width = self.max.saturating_sub(self.min).as_micros();
         let micros = (u128::from(random).saturating_mul(width + 1)) >> u64::BITS;
         self.min + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
@@ -113,7 +113,7 @@ impl Delay {
 
 /// A fault that a random number decides. The numbers for different faults are independent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub(crate) enum Fault {
     /// Whether the message is lost.
     Loss,
     /// Whether the message is duplicated.
@@ -124,14 +124,14 @@ pub enum Fault {
 
 /// Returns a uniformly distributed random number for a fault of a message. It depends only on the
 /// seed, the fault and the id of the message, so that runs are reproducible.
-pub fn sample(seed: u64, fault: Fault, id: MessageId) -> u64 {
+pub(crate) fn sample(seed: u64, fault: Fault, id: MessageId) -> u64 {
     // The leading 0 keeps the seed and the small value of `fault` from cancelling out.
     let parts = [0, fault as u64, u64::from(id.sender.0), id.number, u64::from(id.copy)];
     rng::random_number(seed, parts)
 }
 
 /// Whether an event with a probability of `percent` occurs for this random number.
-pub fn happens(percent: u32, random: u64) -> bool {
+pub(crate) fn happens(percent: u32, random: u64) -> bool {
     (u128::from(random) * 100) >> u64::BITS < u128::from(percent)
 }
 

@@ -229,7 +229,7 @@ impl Entry {
     }
 
     /// Returns the message of the input, if no entry of the log has sent it.
-    pub fn unseen_message(&self) -> Option<&Envelope> {
+    pub(crate) fn unseen_message(&self) -> Option<&Envelope> {
         self.step.input.message().filter(|_| self.cause.is_none())
     }
 

@@ -7,10 +7,10 @@ use epaxos_protocol::epoch::{Epoch, Incarnation, Membership};
 use epaxos_protocol::event::Event;
 
 /// The incarnation of a replica that others have named, and that has taken no step.
-pub const ABSENT: Incarnation = Incarnation(u128::MAX);
+pub(crate) const ABSENT: Incarnation = Incarnation(u128::MAX);
 
 /// Returns the size of the smallest cluster with all replicas and rows that a step names.
-pub fn width(step: &Step) -> usize {
+pub(crate) fn width(step: &Step) -> usize {
     let of_epoch = |epoch: &Arc<Epoch>| epoch.members.len().max(epoch.previous_size);
     let input = match &step.input {
         StepInput::Show(snapshot) => snapshot.host.durable().instances.rows(),

@@ -118,7 +118,12 @@ impl NetworkConditions {
     /// if the message may continue; [`Self::delivery_of`] then decides. If several reasons apply, a
     /// rule comes first and the pause last: the result is the reason that remains when later ones
     /// end.
-    pub fn held_by(&self, envelope: &Envelope, due: Option<Time>, now: Time) -> Option<HeldBy> {
+    pub(crate) fn held_by(
+        &self,
+        envelope: &Envelope,
+        due: Option<Time>,
+        now: Time,
+    ) -> Option<HeldBy> {
         if self.holds.iter().any(|filter| filter.matches(envelope)) {
             return Some(HeldBy::Rule);
         }

@@ -7,7 +7,7 @@ use crate::observe::network::NetworkConditions;
 
 /// The network conditions that applied before each of the latest changes.
 #[derive(Clone, Debug, Default)]
-pub struct PastConditions {
+pub(crate) struct PastConditions {
     /// The replaced conditions, the oldest first, each with the first entry to which they no longer
     /// applied.
     replaced: VecDeque<(EntryId, NetworkConditions)>,
@@ -17,7 +17,7 @@ pub struct PastConditions {
 
 impl PastConditions {
     /// Records that `conditions` do not apply to the entry `until` and later ones.
-    pub fn replace(&mut self, conditions: NetworkConditions, until: EntryId) {
+    pub(crate) fn replace(&mut self, conditions: NetworkConditions, until: EntryId) {
         let since = self.replaced.back().map_or(self.known_from, |(until, _)| *until);
         if since == until {
             // No entry has these conditions.
@@ -33,7 +33,7 @@ impl PastConditions {
 
     /// Returns the conditions at an entry, if they have changed since. `present` are the conditions
     /// after the last change. Returns `None` if the change is too long ago.
-    pub fn at<'a>(
+    pub(crate) fn at<'a>(
         &'a self,
         entry: EntryId,
         present: &'a NetworkConditions,

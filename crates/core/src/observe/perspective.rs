@@ -38,7 +38,7 @@ impl View {
     }
 
     /// Returns the [`furthest`](Self::furthest) of some replicas. None if there are none.
-    pub fn furthest_of(&self, replicas: impl Iterator<Item = ReplicaId>) -> Option<ReplicaId> {
+    fn furthest_of(&self, replicas: impl Iterator<Item = ReplicaId>) -> Option<ReplicaId> {
         most(replicas, |at| self.replica(at).progress())
     }
 }

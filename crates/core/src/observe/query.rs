@@ -135,7 +135,7 @@ impl Query {
 
     /// Returns an equivalent query without terms about entry numbers, for all entries from number
     /// `len` on. None if no such query exists, or if it would never match.
-    pub fn without_entries(&self, len: EntryId) -> Option<Self> {
+    pub(crate) fn without_entries(&self, len: EntryId) -> Option<Self> {
         let by_number = |term: &&QueryTerm| matches!(term.test, Test::Since(_));
         let always = |term: &QueryTerm| match term.test {
             Test::Since(entry) => entry <= len && !term.negated,
@@ -308,7 +308,7 @@ fn events() -> Vec<&'static str> {
 }
 
 /// Returns all names that can follow a term, in lower case: kinds, events, paths and phases.
-pub fn words() -> Vec<String> {
+pub(crate) fn words() -> Vec<String> {
     let kinds = MessageKind::ALL.iter().map(|kind| kind.name());
     let paths = Path::ALL.iter().map(|path| path.name());
     let phases = Phase::ALL.iter().map(|phase| phase.name());

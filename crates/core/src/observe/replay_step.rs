@@ -121,7 +121,7 @@ impl ReplayInput {
 
 impl ReplayStep {
     /// Converts a step whose message, if any, an earlier step has sent.
-    pub fn of(step: &Step) -> Self {
+    pub(crate) fn of(step: &Step) -> Self {
         let input = ReplayInput::of(&step.input);
         Self { replica: step.replica, now: step.now, input, unseen: None }
     }

@@ -7,7 +7,7 @@ use epaxos_protocol::event::CommandResult;
 
 /// Returns the puts and deletes with which a command has changed the store: none for a repeated request
 /// or a sweep, and for a transaction those of the branch that it took.
-pub fn writes<'a>(
+pub(crate) fn writes<'a>(
     command: &'a Command,
     result: &CommandResult,
 ) -> impl Iterator<Item = &'a Operation> + use<'a> {

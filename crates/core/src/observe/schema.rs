@@ -106,7 +106,7 @@ pub enum Presence {
 
 impl EventSchema {
     /// Returns the schema of an event. None if the event does not exist.
-    pub fn of(event: &str) -> Option<&'static EventSchema> {
+    pub(crate) fn of(event: &str) -> Option<&'static EventSchema> {
         EVENTS.iter().find(|schema| schema.event == event)
     }
 
@@ -118,7 +118,7 @@ impl EventSchema {
 
 impl Vocabulary {
     /// Returns all words.
-    pub fn words(self) -> Vec<&'static str> {
+    pub(crate) fn words(self) -> Vec<&'static str> {
         match self {
             Self::PhaseBefore => Phase::ALL[..3].iter().map(|phase| phase.name()).collect(),
             Self::PhaseAfter => Phase::ALL[1..4].iter().map(|phase| phase.name()).collect(),
@@ -133,7 +133,7 @@ impl Vocabulary {
 
 impl Presence {
     /// Whether the field must be present. `word` returns the values of the line's other fields.
-    pub fn holds<'a>(&self, word: impl Fn(&str) -> Option<&'a str>) -> bool {
+    pub(crate) fn holds<'a>(&self, word: impl Fn(&str) -> Option<&'a str>) -> bool {
         let is = |field, words: &[&str]| word(field).is_some_and(|word| words.contains(&word));
         match self {
             Self::Always => true,
@@ -211,7 +211,7 @@ const SENT: &[Field] = &[
 ];
 
 /// The fields for the content of a message. They are the same in every line about the message.
-pub const CONTENTS: &[Field] = &[
+pub(crate) const CONTENTS: &[Field] = &[
     ABOUT,
     conditional(
         "ballot",

@@ -44,12 +44,12 @@ pub enum TracePart<'a> {
 
 impl<'a> TracePart<'a> {
     /// Returns the input and the effects of a step.
-    pub fn of(step: &'a Step) -> impl Iterator<Item = Self> {
+    pub(crate) fn of(step: &'a Step) -> impl Iterator<Item = Self> {
         std::iter::once(Self::Input(&step.input)).chain(step.effects.iter().map(Self::Effect))
     }
 
     /// Returns the name of the event.
-    pub fn event(self) -> &'static str {
+    pub(crate) fn event(self) -> &'static str {
         match self {
             Self::Input(input) => input.name(),
             Self::Effect(Effect::Send(_)) => "send",
@@ -60,7 +60,7 @@ impl<'a> TracePart<'a> {
 
     /// Returns the fields of the event in JSON, without those that every event has. `replicas` is
     /// the length of dependency vectors.
-    pub fn fields(self, replicas: usize) -> Vec<(&'static str, Value)> {
+    pub(crate) fn fields(self, replicas: usize) -> Vec<(&'static str, Value)> {
         match self {
             Self::Input(input) => input_fields(input, replicas),
             Self::Effect(Effect::Send(envelope)) => envelope_fields("to", envelope, replicas),
@@ -78,7 +78,7 @@ impl<'a> TracePart<'a> {
     /// Whether the trace omits this part: a search of the execution graph, a copy of the membership, or an
     /// input that the
     /// first effects show.
-    pub fn is_omitted(self) -> bool {
+    pub(crate) fn is_omitted(self) -> bool {
         match self {
             Self::Input(input) => matches!(input, StepInput::Propose(_) | StepInput::Wake),
             Self::Effect(effect) => {

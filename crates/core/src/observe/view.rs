@@ -158,7 +158,7 @@ impl View {
     }
 
     /// Adds replicas and rows until there are `count`.
-    pub fn widen(&mut self, count: usize) {
+    fn widen(&mut self, count: usize) {
         if count > self.replicas.len() {
             self.replicas.resize_with(count, || ReplicaView::absent(&self.config.options));
             for replica in &mut self.replicas {
@@ -369,7 +369,7 @@ impl View {
 
     /// Returns the fields of a log entry: of its input and its effects, except sent messages. Each
     /// sent message has a later entry.
-    pub fn entry_fields<'a>(&'a self, entry: &'a Entry) -> EventFields<'a> {
+    pub(crate) fn entry_fields<'a>(&'a self, entry: &'a Entry) -> EventFields<'a> {
         let own = |id| self.payload_at(entry.step.replica, id);
         let (mut fields, is_complete) = EventFields::of_step(&entry.step, own);
         fields.entry = Some(entry.id);

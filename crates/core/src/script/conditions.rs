@@ -10,7 +10,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// Returns the commands that create these conditions in a new cluster. Omits breakpoints, because
 /// they do not affect messages.
-pub fn to_commands(conditions: &NetworkConditions) -> Vec<String> {
+pub(crate) fn to_commands(conditions: &NetworkConditions) -> Vec<String> {
     let mut lines = Vec::new();
     if conditions.seed != 0 {
         lines.push(format!("seed {}", conditions.seed));
@@ -47,7 +47,7 @@ fn per_link<T: Copy + Default + PartialEq>(
 }
 
 /// Returns the conditions that these commands create in a cluster of `replicas`.
-pub fn from_commands<T: AsRef<str>>(
+pub(crate) fn from_commands<T: AsRef<str>>(
     lines: &[T],
     replicas: usize,
 ) -> Result<NetworkConditions, String> {

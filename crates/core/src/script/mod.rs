@@ -9,7 +9,7 @@
 //!
 //! This module has no clock and no I/O; the cluster provides both.
 
-pub mod conditions;
+pub(crate) mod conditions;
 pub mod file;
 pub mod grammar;
 pub mod load;

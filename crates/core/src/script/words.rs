@@ -39,7 +39,7 @@ pub enum ProposalWord {
 
 impl ProposalWord {
     /// Returns the replica, if the argument is one.
-    pub fn replica(&self) -> Option<ReplicaId> {
+    pub(crate) fn replica(&self) -> Option<ReplicaId> {
         match self {
             Self::At(at) => Some(at.0),
             Self::As(_) => None,
@@ -47,7 +47,7 @@ impl ProposalWord {
     }
 
     /// Returns the request, if the argument is one.
-    pub fn request(&self) -> Option<&RequestId> {
+    pub(crate) fn request(&self) -> Option<&RequestId> {
         match self {
             Self::At(_) => None,
             Self::As(request) => Some(request),
@@ -218,7 +218,7 @@ impl FromStr for ScopeWord {
 
 /// The messages that a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scope {
+pub(crate) enum Scope {
     /// Messages on one link, or on all links for `None`.
     Link(Option<LinkId>),
     /// Messages that match a description, on any link.
@@ -227,7 +227,7 @@ pub enum Scope {
 
 impl Scope {
     /// Combines the words to a scope.
-    pub fn from_words(words: &[ScopeWord]) -> Result<Self, String> {
+    pub(crate) fn from_words(words: &[ScopeWord]) -> Result<Self, String> {
         let terms = words.iter().filter_map(|word| match word {
             ScopeWord::Term(term) => Some(*term),
             ScopeWord::Replica(_) => None,
@@ -250,7 +250,10 @@ impl Scope {
 }
 
 /// Returns the link between two replicas, or `None` without replicas.
-pub fn link(from: Option<ReplicaId>, to: Option<ReplicaId>) -> Result<Option<LinkId>, String> {
+pub(crate) fn link(
+    from: Option<ReplicaId>,
+    to: Option<ReplicaId>,
+) -> Result<Option<LinkId>, String> {
     match (from, to) {
         (Some(from), Some(to)) if from == to => Err(format!("{from} has no link to itself")),
         (Some(from), Some(to)) => Ok(Some(LinkId { from, to })),
@@ -322,7 +325,7 @@ impl Duplication {
 }
 
 /// Parses a percentage, such as `20` or `20%`.
-pub fn percent(text: &str) -> Result<u32, String> {
+pub(crate) fn percent(text: &str) -> Result<u32, String> {
     match text.strip_suffix('%').unwrap_or(text).parse() {
         Ok(percent @ 0..=100) => Ok(percent),
         _ => Err(format!("\"{text}\" is not a percentage from 0 to 100")),
@@ -330,7 +333,7 @@ pub fn percent(text: &str) -> Result<u32, String> {
 }
 
 /// Parses a time, such as `200ms`.
-pub fn duration(text: &str) -> Result<Duration, String> {
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     match humantime::parse_duration(text) {
         Ok(duration) if duration <= TIME_MAX => Ok(duration),
         Ok(_) => Err("the maximum is one day".to_owned()),
@@ -339,7 +342,7 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 }
 
 /// Parses a delay: a time, or a range of times, such as `5ms..40ms`.
-pub fn delay(text: &str) -> Result<Delay, String> {
+pub(crate) fn delay(text: &str) -> Result<Delay, String> {
     let Some((min, max)) = text.split_once("..") else {
         return duration(text).map(Delay::fixed);
     };

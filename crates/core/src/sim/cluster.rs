@@ -1,7 +1,7 @@
 //! A cluster of replicas in one thread. Messages in flight are the only connection between them.
 
 pub mod paced;
-pub mod replay;
+pub(crate) mod replay;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -59,7 +59,7 @@ impl Coverage {
         match event {
             Event::Status(change) => match change.cause {
                 Cause::FastQuorum { .. } | Cause::SingleAcceptor { .. } => {
-                    self[Counter::FastCommits] += 1
+                    self[Counter::FastCommits] += 1;
                 }
                 Cause::BeyondCut => self[Counter::Voided] += 1,
                 Cause::SlowQuorum { .. } => self[Counter::SlowCommits] += 1,

@@ -45,7 +45,7 @@ pub(super) struct ModeCounts {
 }
 
 impl ModeCounts {
-    pub fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         let add = |own: &mut [u64], other: &[u64]| {
             own.iter_mut().zip(other).for_each(|(own, other)| *own += other);
         };
@@ -55,12 +55,12 @@ impl ModeCounts {
     }
 
     /// Returns the number of runs of each mode, with its name.
-    pub fn named_runs(&self) -> impl Iterator<Item = (&'static str, u64)> {
+    pub(crate) fn named_runs(&self) -> impl Iterator<Item = (&'static str, u64)> {
         Mode::VARIANTS.iter().map(Into::into).zip(self.runs)
     }
 
     /// Returns all other counts, with their names.
-    pub fn named_rules(&self) -> impl Iterator<Item = (&'static str, u64)> {
+    pub(crate) fn named_rules(&self) -> impl Iterator<Item = (&'static str, u64)> {
         let deviations = Deviation::VARIANTS.iter().map(Into::into).zip(self.deviations);
         deviations.chain(DuringSweep::VARIANTS.iter().map(Into::into).zip(self.during_sweeps))
     }

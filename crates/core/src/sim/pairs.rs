@@ -51,7 +51,7 @@ impl PairCounts {
     }
 
     /// Adds the counts of other runs.
-    pub fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         let counts = self.0.as_flattened_mut().iter_mut();
         counts.zip(other.0.as_flattened()).for_each(|(mine, theirs)| *mine += theirs);
     }

@@ -28,8 +28,8 @@ use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::ReplyOn;
 use epaxos_protocol::retention::Retention;
 
-pub use self::choice::DeliveryOrder;
-pub use self::rounds::{Frozen, LateRound};
+pub(crate) use self::choice::DeliveryOrder;
+pub(crate) use self::rounds::{Frozen, LateRound};
 
 /// The conditions of one run. Unless stated otherwise, percentages are shares of all actions,
 /// messages or operations.
@@ -280,11 +280,7 @@ impl Plan {
         let mut rng = Rng::with_seed(seed);
         let size = CLUSTER_SIZES[rng.usize(..CLUSTER_SIZES.len())];
         let replicas = replicas.unwrap_or(size);
-        let mut config = ClusterConfig::new(replicas);
-        config.options.thrifty = rng.bool();
-        config.options.seed = seed;
-        let recover = [600, 1000, 3000][rng.usize(..3)];
-        config.options.timeouts.recover = Some(Duration::from_millis(recover));
+        let mut config = random_config(replicas, seed, &mut rng);
         let one_in = |rng: &mut Rng, n: u32| rng.u32(..n) == 0;
         let mut some = |chance: u32, values: &[u8]| {
             if rng.u32(..100) < chance { values[rng.usize(..values.len())] } else { 0 }
@@ -401,3 +397,13 @@ const VARIATION: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// Makes the choice of the mode independent of all other conditions.
 const MODE: u64 = 0xa74e_4d36_5ff6_f633;
+
+/// Returns a cluster that may be thrifty, with one of three recovery timeouts.
+fn random_config(replicas: usize, seed: u64, rng: &mut Rng) -> ClusterConfig {
+    let mut config = ClusterConfig::new(replicas);
+    config.options.thrifty = rng.bool();
+    config.options.seed = seed;
+    let recover = [600, 1000, 3000][rng.usize(..3)];
+    config.options.timeouts.recover = Some(Duration::from_millis(recover));
+    config
+}

@@ -55,7 +55,7 @@ impl Replicas {
     }
 
     /// Returns all hosts in order.
-    pub fn hosts(&self) -> impl DoubleEndedIterator<Item = &Restartable<Store>> + Clone {
+    pub(crate) fn hosts(&self) -> impl DoubleEndedIterator<Item = &Restartable<Store>> + Clone {
         self.nodes.iter().map(|node| &node.stepper.host)
     }
 
@@ -65,13 +65,13 @@ impl Replicas {
     }
 
     /// Sets a replica's clock forward. An earlier time has no effect.
-    pub fn set_clock(&mut self, id: ReplicaId, time: Time) {
+    pub(crate) fn set_clock(&mut self, id: ReplicaId, time: Time) {
         let node = Arc::make_mut(&mut self.nodes[id.index()]);
         node.now = node.now.max(time);
     }
 
     /// Returns the step that an input would cause now, without executing it.
-    pub fn preview(&self, id: ReplicaId, input: StepInput, now: Time) -> Step {
+    pub(crate) fn preview(&self, id: ReplicaId, input: StepInput, now: Time) -> Step {
         Clocked::clone(&self.nodes[id.index()]).apply(input, now)
     }
 
@@ -89,7 +89,7 @@ impl Replicas {
 
     /// Applies an input at which the replica panicked in a recorded run. The replica keeps the
     /// changes up to the panic, and its outputs are lost.
-    pub fn apply_and_panic(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Step {
+    pub(crate) fn apply_and_panic(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Step {
         Arc::make_mut(&mut self.nodes[id.index()]).apply_and_panic(input, now)
     }
 }

@@ -42,7 +42,7 @@ pub enum ScheduledAction<M = MessageChoice> {
 
 impl<M> ScheduledAction<M> {
     /// Returns the same action with another selector of its message. `None` if `select` finds none.
-    pub fn with_selector<N>(
+    pub(crate) fn with_selector<N>(
         self,
         select: impl FnOnce(M) -> Option<N>,
     ) -> Option<ScheduledAction<N>> {
@@ -79,7 +79,10 @@ pub struct MessageChoice {
 
 impl MessageChoice {
     /// Returns the selector of the message at `index` of the messages in flight.
-    pub fn of<'a>(flights: impl Iterator<Item = &'a Envelope> + Clone, index: usize) -> Self {
+    pub(crate) fn of<'a>(
+        flights: impl Iterator<Item = &'a Envelope> + Clone,
+        index: usize,
+    ) -> Self {
         let envelope = flights.clone().nth(index).expect("the message is on its way");
         let mut selector = Self::oldest(envelope);
         selector.nth = flights.take(index).filter(|other| selector.matches(other)).count();
@@ -87,7 +90,7 @@ impl MessageChoice {
     }
 
     /// Returns the selector of the oldest message in flight that has the same properties.
-    pub fn oldest(envelope: &Envelope) -> Self {
+    pub(crate) fn oldest(envelope: &Envelope) -> Self {
         Self {
             from: envelope.id.sender,
             to: envelope.to,
@@ -98,7 +101,7 @@ impl MessageChoice {
     }
 
     /// Returns the index of the message among those in flight.
-    pub fn find<'a>(&self, flights: impl Iterator<Item = &'a Envelope>) -> Option<usize> {
+    pub(crate) fn find<'a>(&self, flights: impl Iterator<Item = &'a Envelope>) -> Option<usize> {
         let matching = flights.enumerate().filter(|(_, other)| self.matches(other));
         matching.map(|(index, _)| index).nth(self.nth)
     }
@@ -130,12 +133,12 @@ impl ScriptWriter {
     }
 
     /// Adds a command.
-    pub fn command(&mut self, command: impl fmt::Display) {
+    pub(crate) fn command(&mut self, command: impl fmt::Display) {
         self.lines.push(command.to_string());
     }
 
     /// Adds proposals to a replica, as one instance.
-    pub fn propose(&mut self, at: ReplicaId, proposals: &[ProposedOperation]) {
+    pub(crate) fn propose(&mut self, at: ReplicaId, proposals: &[ProposedOperation]) {
         let words = |ProposedOperation { operation, request }: &ProposedOperation| match request {
             Some(request) => format!("{operation} as={request:#}"),
             None => operation.to_string(),

@@ -26,7 +26,7 @@ pub fn shrink(
 /// debugging (Zeller and Hildebrandt, 2002) without its second phase: the search tries to remove
 /// halves, then quarters, down to single actions, until no single action can be removed. `check`
 /// returns the executed actions, so actions that have become impossible are removed too.
-pub fn fewest(
+pub(crate) fn fewest(
     mut actions: Vec<ScheduledAction>,
     check: impl Fn(&[ScheduledAction]) -> Option<Vec<ScheduledAction>>,
 ) -> Vec<ScheduledAction> {

@@ -69,23 +69,23 @@ pub struct Finding {
 }
 
 /// The name of the property that every replica satisfies its own invariants.
-pub const INVARIANT: &str = "invariant";
+const INVARIANT: &str = "invariant";
 
 /// The name of the property that a replica stores every promise and vote before it sends it.
-pub const DURABILITY: &str = "durability";
+const DURABILITY: &str = "durability";
 
 /// The name of the property that a node passes each message and request on once, keeps the batches of
 /// clients together, and answers the right client.
-pub const NODE: &str = "node";
+const NODE: &str = "node";
 
 /// The name of the property that a replica acts in the same way with and without events.
-pub const UNWATCHED: &str = "unwatched";
+const UNWATCHED: &str = "unwatched";
 
 /// The name of the property that after the faults all commands are decided, executed and answered.
-pub const LIVENESS: &str = "liveness";
+const LIVENESS: &str = "liveness";
 
 /// The name of the property that under steady load every command is executed within a bounded time.
-pub const STEADY_LOAD: &str = "steady-load";
+const STEADY_LOAD: &str = "steady-load";
 
 /// The result of a run.
 #[derive(Clone, Debug)]
@@ -597,4 +597,4 @@ fn key(number: usize) -> Key {
 }
 
 /// The time limit for the settling phase, by the replicas' clocks.
-pub const SETTLING_MAX: Duration = Duration::from_mins(10);
+const SETTLING_MAX: Duration = Duration::from_mins(10);

@@ -85,7 +85,7 @@ impl Branch {
     }
 
     /// Returns how many steps the branch shares with its parent.
-    pub fn shared(&self) -> u64 {
+    pub(crate) fn shared(&self) -> u64 {
         self.fork.map_or(0, |(_, at)| at)
     }
 

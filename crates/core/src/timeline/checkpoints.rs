@@ -8,7 +8,7 @@ use crate::timeline::branch::BranchId;
 /// Copies of the cluster, by branch and number of steps. Each copy contains the whole view of the
 /// cluster, so the tree keeps few of them.
 #[derive(Clone, Debug, Default)]
-pub struct Checkpoints {
+pub(crate) struct Checkpoints {
     kept: BTreeMap<(BranchId, u64), SimulatedCluster>,
     /// The distance between the checkpoints of each branch, in steps.
     strides: BTreeMap<BranchId, u64>,
@@ -19,7 +19,12 @@ pub struct Checkpoints {
 impl Checkpoints {
     /// Returns the last checkpoint among the own steps of a branch that has at least `min` and at
     /// most `max` steps.
-    pub fn last(&self, branch: BranchId, min: u64, max: u64) -> Option<(u64, &SimulatedCluster)> {
+    pub(crate) fn last(
+        &self,
+        branch: BranchId,
+        min: u64,
+        max: u64,
+    ) -> Option<(u64, &SimulatedCluster)> {
         if min > max {
             return None;
         }
@@ -32,7 +37,7 @@ impl Checkpoints {
     }
 
     /// Keeps the cluster after `at` steps until newer ones replace it.
-    pub fn keep(&mut self, branch: BranchId, at: u64, cluster: &SimulatedCluster) {
+    pub(crate) fn keep(&mut self, branch: BranchId, at: u64, cluster: &SimulatedCluster) {
         self.recent.retain(|(position, _)| *position != (branch, at));
         if self.recent.len() == RECENT_MAX {
             self.recent.pop_front();
@@ -42,7 +47,7 @@ impl Checkpoints {
 
     /// Offers the cluster after `at` steps. A copy is kept if `at` is a multiple of the branch's
     /// stride. When a branch has too many copies, the stride doubles.
-    pub fn offer(&mut self, branch: BranchId, at: u64, cluster: &SimulatedCluster) {
+    fn offer(&mut self, branch: BranchId, at: u64, cluster: &SimulatedCluster) {
         let stride = self.strides.entry(branch).or_insert(STRIDE);
         if !at.is_multiple_of(*stride) || self.kept.contains_key(&(branch, at)) {
             return;
@@ -71,7 +76,7 @@ impl Checkpoints {
     }
 
     /// Removes the checkpoints of all branches for which `branches` returns false.
-    pub fn retain(&mut self, branches: impl Fn(BranchId) -> bool) {
+    pub(crate) fn retain(&mut self, branches: impl Fn(BranchId) -> bool) {
         self.kept.retain(|(branch, _), _| branches(*branch));
         self.strides.retain(|branch, _| branches(*branch));
         self.recent.retain(|((branch, _), _)| branches(*branch));

@@ -9,7 +9,7 @@ use epaxos_protocol::message::Message;
 use epaxos_protocol::time::Time;
 
 /// Whether the same replica received the same input in both steps, with the same effects.
-pub fn are_equivalent(one: &Step, other: &Step) -> bool {
+pub(crate) fn are_equivalent(one: &Step, other: &Step) -> bool {
     // Most compared steps are equal in everything, and need no copies.
     one == other
         || (one.replica == other.replica

@@ -83,7 +83,7 @@ impl Goal {
 
     /// Whether an entry meets all conditions except `violation`, given the replicas after it.
     /// `view` may be empty.
-    pub fn is_met(&self, entry: &Arc<Entry>, replicas: &Replicas, view: &View) -> bool {
+    pub(crate) fn is_met(&self, entry: &Arc<Entry>, replicas: &Replicas, view: &View) -> bool {
         let holds = |(id, wanted): &(InstanceId, InstanceGoal)| {
             let logs = replicas.hosts().map(|host| &host.durable().instances);
             let mut known =

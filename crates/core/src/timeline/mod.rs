@@ -15,10 +15,10 @@
 
 mod branch;
 pub mod branch_format;
-pub mod checkpoints;
+mod checkpoints;
 pub mod compare;
 pub mod digest;
-pub mod equivalence;
+mod equivalence;
 pub mod goal;
 pub mod link;
 pub mod opened_run;
@@ -26,7 +26,7 @@ mod packed;
 mod packed_run;
 pub mod reader;
 pub mod recorder;
-pub mod recording;
+mod recording;
 pub mod saved_run;
 pub mod search;
 mod token_cost;

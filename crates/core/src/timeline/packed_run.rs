@@ -26,7 +26,7 @@ pub(super) enum Refusal {
 
 impl Refusal {
     /// Returns the message about a token or a link.
-    pub fn sentence(self, kind: &str) -> String {
+    pub(crate) fn sentence(self, kind: &str) -> String {
         match self {
             Self::Damaged => format!("the {kind} is damaged: it must be copied whole"),
             Self::TooLarge => format!("the {kind} unpacks to more than a {kind} may hold"),
@@ -56,7 +56,7 @@ pub(super) fn inflate(word: &str, limit: usize) -> Result<String, Refusal> {
 
 impl RunLimits {
     /// Checks that a text is a recording whose replay stays within the limits.
-    pub fn check(mut self, text: &str) -> Result<(), Refusal> {
+    pub(crate) fn check(mut self, text: &str) -> Result<(), Refusal> {
         // A recording begins with an object. The limits of a token within a token would follow a length that
         // nobody has passed.
         if !text.trim_start().starts_with('{') {
@@ -70,7 +70,7 @@ impl RunLimits {
         Ok(())
     }
 
-    pub fn check_lines(&self, lines: usize) -> Result<(), Refusal> {
+    pub(crate) fn check_lines(&self, lines: usize) -> Result<(), Refusal> {
         // The first and the last line are no steps.
         if lines as u64 > self.steps + 2 { Err(Refusal::TooLarge) } else { Ok(()) }
     }

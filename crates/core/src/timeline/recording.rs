@@ -21,7 +21,7 @@ use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::thresholds::Thresholds;
 
 /// The version of the format. The reader rejects all others.
-pub const VERSION: u64 = 1;
+pub(crate) const VERSION: u64 = 1;
 
 /// The first line: the cluster configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

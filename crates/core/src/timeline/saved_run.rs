@@ -32,9 +32,6 @@ struct SavedBranch {
 }
 
 impl SavedRun {
-    /// The most steps in a run that a release up to 150a180c has saved. Later ones save every step.
-    pub const STEPS_MAX: u64 = 20_000;
-
     /// Saves every step of a tree.
     pub fn new(tree: &RunTree, bookmarks: &Bookmarks) -> Result<Self, String> {
         tree.check_reproducible()?;

@@ -378,7 +378,7 @@ impl RunTree {
     }
 
     /// Returns the cluster at the target of a finished seek.
-    pub fn finish_seek(&self, seek: Seek) -> SimulatedCluster {
+    fn finish_seek(&self, seek: Seek) -> SimulatedCluster {
         let at = seek.at();
         let mut cluster = seek.cluster;
         self.apply_settings(seek.id, at, &mut cluster);

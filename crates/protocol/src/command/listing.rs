@@ -30,13 +30,13 @@ impl Listing {
     }
 
     /// Returns where the page begins in the order of all keys.
-    pub fn start(&self) -> Bound<&Key> {
+    pub(crate) fn start(&self) -> Bound<&Key> {
         let after = self.after.as_ref().filter(|after| **after >= self.prefix);
         after.map_or(Bound::Included(&self.prefix), Bound::Excluded)
     }
 
     /// Returns the page. `entries` are the contents of a store from [`Listing::start`] on, in key order.
-    pub fn page<'a>(&self, entries: impl Iterator<Item = (&'a Key, &'a Value)>) -> Page {
+    pub(crate) fn page<'a>(&self, entries: impl Iterator<Item = (&'a Key, &'a Value)>) -> Page {
         let (mut page, mut bytes) = (Page::default(), 0);
         for (key, value) in entries.take_while(|(key, _)| key.starts_with(&*self.prefix)) {
             bytes += key.len() + value.len();
@@ -68,7 +68,7 @@ impl Page {
     }
 
     /// Returns the bytes of all keys and values.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         self.entries.iter().map(|(key, value)| key.len() + value.len()).sum()
     }
 }

@@ -153,7 +153,7 @@ impl Operation {
     }
 
     /// Returns a key that both operations name and at least one of them may write.
-    pub fn contested_key(&self, other: &Operation) -> Option<&Key> {
+    fn contested_key(&self, other: &Operation) -> Option<&Key> {
         let is_contested = |(key, is_write): &(&Key, bool)| {
             other.accesses().any(|theirs| (*is_write || theirs.1) && *key == theirs.0)
         };
@@ -314,7 +314,7 @@ impl Transaction {
     }
 
     /// Executes the transaction with the puts, gets and deletes of a state machine.
-    pub fn apply_to(&self, machine: &mut impl StateMachine) -> TransactionResult {
+    pub(crate) fn apply_to(&self, machine: &mut impl StateMachine) -> TransactionResult {
         let succeeded = self.conditions.iter().all(|Condition { key, value, is_equal }| {
             let content = machine.apply(&Operation::Get(key.clone()));
             (content.value() == value.as_ref()) == *is_equal
@@ -341,7 +341,7 @@ impl Transaction {
     }
 
     /// Returns the result of a branch with all its values omitted.
-    pub fn result_without_values(&self, succeeded: bool) -> TransactionResult {
+    pub(crate) fn result_without_values(&self, succeeded: bool) -> TransactionResult {
         let gets = self.branch(succeeded).iter().filter(|operation| !operation.is_write());
         let reads = gets.map(|get| (get.key().clone(), Outcome::Unknown)).collect();
         TransactionResult { succeeded, reads }
@@ -360,7 +360,7 @@ pub struct TransactionResult {
 
 impl TransactionResult {
     /// Returns the bytes of all keys and values.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         self.reads.iter().map(|(key, outcome)| key.len() + outcome.size()).sum()
     }
 }

@@ -10,7 +10,7 @@ use unicode_normalization::char::{compose, is_combining_mark};
 use unicode_width::UnicodeWidthStr;
 
 /// Returns a key or a value as one word: in quotation marks, unless a script would read it without them.
-pub fn word(value: &[u8]) -> String {
+pub(crate) fn word(value: &[u8]) -> String {
     let is_bare = |c| is_plain(c) || is_combining_mark(c) || is_joiner(c);
     let text = str::from_utf8(value).ok().filter(|it| !it.is_empty() && it.chars().all(is_bare));
     text.map_or_else(|| quoted(value), name)

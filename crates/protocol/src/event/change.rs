@@ -32,7 +32,7 @@ pub enum ChangeEvent {
 
 impl ChangeEvent {
     /// Returns the name of the event in the trace.
-    pub fn name(&self) -> &'static str {
+    pub(crate) fn name(&self) -> &'static str {
         match self {
             Self::Sealed(_) => "seal",
             Self::Voted(..) => "vote-epoch",

@@ -15,7 +15,7 @@ use crate::id::InstanceId;
 /// one candidate then do not wait for those of another, and the edges lie in memory in the order in
 /// which the search reads them. If the search built the edges on the way, this would take most of
 /// its time.
-pub struct Traversal<'a> {
+pub(crate) struct Traversal<'a> {
     graph: &'a mut Graph,
     /// The candidates, sorted by key.
     roots: Vec<Root>,
@@ -84,7 +84,7 @@ pub struct Blocked {
 }
 
 /// The result of a search.
-pub struct FoundComponents {
+pub(crate) struct FoundComponents {
     visits: Vec<Visit>,
     edges: Edges,
     members: Vec<u32>,
@@ -103,7 +103,7 @@ pub struct FoundComponents {
 impl<'a> Traversal<'a> {
     /// Prepares a search from `candidates`. `nothing_waits` says that no other committed instance
     /// waits.
-    pub fn new(graph: &'a mut Graph, candidates: &[VertexId], nothing_waits: bool) -> Self {
+    pub(crate) fn new(graph: &'a mut Graph, candidates: &[VertexId], nothing_waits: bool) -> Self {
         graph.classify();
         // A candidate has one edge per row if the rows do not wait for each other.
         let mut edges = Edges::with_capacity(candidates.len() * (graph.replicas() + 1));
@@ -145,7 +145,7 @@ impl<'a> Traversal<'a> {
 
     /// Finds the components of all vertices reachable from the candidates, and of those that waited
     /// for them. Records the instances that are blocked instead.
-    pub fn run(mut self) -> FoundComponents {
+    pub(crate) fn run(mut self) -> FoundComponents {
         for Root { key, vertex, lower_edges } in std::mem::take(&mut self.roots) {
             let state = self.graph.state(vertex);
             if !matches!(state, VertexState::Unvisited(_) | VertexState::Gapped) {
@@ -341,39 +341,43 @@ impl<'a> Traversal<'a> {
 
 impl FoundComponents {
     /// Returns the number of components, including those that consist only of links.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.ends.len()
     }
 
     /// Whether a component contains only links and no instance.
-    pub fn is_link(&self, component: usize) -> bool {
+    pub(crate) fn is_link(&self, component: usize) -> bool {
         !self.component_links.is_empty() && self.range(component).is_empty()
     }
 
     /// Returns the number of entries in the edge table.
-    pub fn edges_built(&self) -> u64 {
+    pub(crate) fn edges_built(&self) -> u64 {
         self.edges.len() as u64
     }
 
     /// Returns the sort key of a component, which is that of its first member. The component must
     /// contain an instance.
-    pub fn least(&self, component: usize) -> Key {
+    pub(crate) fn least(&self, component: usize) -> Key {
         self.visits(component).next().expect("the component has a member").key
     }
 
     /// Returns the members of a component in execution order.
-    pub fn members(&self, component: usize) -> impl Iterator<Item = InstanceId> {
+    pub(crate) fn members(&self, component: usize) -> impl Iterator<Item = InstanceId> {
         self.visits(component).map(|visit| visit.key.1)
     }
 
     /// Returns the members of all components, in no particular order.
-    pub fn all(&self) -> impl ExactSizeIterator<Item = (VertexId, InstanceId)> {
+    pub(crate) fn all(&self) -> impl ExactSizeIterator<Item = (VertexId, InstanceId)> {
         let visit = |member: &u32| &self.visits[*member as usize];
         self.members.iter().map(visit).map(|visit| (visit.vertex, visit.key.1))
     }
 
     /// Returns the components that a component depends on. Some may occur repeatedly.
-    pub fn prerequisites(&self, graph: &Graph, component: usize) -> impl Iterator<Item = usize> {
+    pub(crate) fn prerequisites(
+        &self,
+        graph: &Graph,
+        component: usize,
+    ) -> impl Iterator<Item = usize> {
         let component_of = |vertex: &VertexId| match graph.state(*vertex) {
             VertexState::Ready(component) => component as usize,
             state => unreachable!("a component reaches only ready vertices, not {state:?}"),

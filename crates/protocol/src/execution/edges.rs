@@ -5,60 +5,60 @@ use serde::{Deserialize, Serialize};
 use crate::execution::graph::VertexId;
 
 /// The edges of many vertices. The edges of one vertex are adjacent, and `None` marks their end.
-pub struct Edges {
+pub(crate) struct Edges {
     targets: Vec<Option<VertexId>>,
 }
 
 /// A position in the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Place(u32);
+pub(crate) struct Place(u32);
 
 impl Edges {
     /// Creates an empty table with room for `edges` entries.
-    pub fn with_capacity(edges: usize) -> Self {
+    pub(crate) fn with_capacity(edges: usize) -> Self {
         Self { targets: Vec::with_capacity(edges) }
     }
 
     /// Returns the number of entries: one for each edge, and one end mark for each vertex.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.targets.len()
     }
 
     /// Returns the number of entries added from `place` on. All of them must belong to one vertex.
-    pub fn count_from(&self, place: Place) -> usize {
+    pub(crate) fn count_from(&self, place: Place) -> usize {
         self.targets.len() - place.0 as usize
     }
 
     /// Returns the position of the next edge.
-    pub fn end(&self) -> Place {
+    pub(crate) fn end(&self) -> Place {
         Place(u32::try_from(self.targets.len()).expect("fewer than four billion edges"))
     }
 
     /// Adds an edge to `target`.
-    pub fn push(&mut self, target: VertexId) {
+    pub(crate) fn push(&mut self, target: VertexId) {
         self.targets.push(Some(target));
     }
 
     /// Removes the edges from `place` on.
-    pub fn truncate(&mut self, place: Place) {
+    pub(crate) fn truncate(&mut self, place: Place) {
         self.targets.truncate(place.0 as usize);
     }
 
     /// Marks the end of the edges of one vertex.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.targets.push(None);
     }
 
     /// Returns the target of the edge at `place` and advances `place`. At the end of the edges of
     /// the vertex, returns `None` and leaves `place` unchanged.
-    pub fn follow(&self, place: &mut Place) -> Option<VertexId> {
+    pub(crate) fn follow(&self, place: &mut Place) -> Option<VertexId> {
         let target = self.targets[place.0 as usize]?;
         place.0 += 1;
         Some(target)
     }
 
     /// Returns the targets of the edges of the vertex whose first edge is at `place`.
-    pub fn from(&self, mut place: Place) -> impl Iterator<Item = VertexId> {
+    pub(crate) fn from(&self, mut place: Place) -> impl Iterator<Item = VertexId> {
         std::iter::from_fn(move || self.follow(&mut place))
     }
 }

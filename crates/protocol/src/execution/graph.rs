@@ -16,11 +16,12 @@ use crate::execution::waiting::WaitingInstances;
 use crate::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::keys::{KeyAccess, KeyAccesses, KeyId};
 
-pub use crate::execution::vertex::{Key, LINK_KEY, Vertex, VertexId};
+pub(super) use crate::execution::vertex::Key;
+pub(crate) use crate::execution::vertex::{LINK_KEY, Vertex, VertexId};
 
 /// The state of a committed instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum VertexState {
+pub(crate) enum VertexState {
     /// No obstacle is known.
     Candidate,
     /// The current search has built the edges of the instance but not visited it. The edges begin
@@ -39,7 +40,7 @@ pub enum VertexState {
 
 /// All committed instances. An executed instance takes only a mark in its row.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Graph {
+pub(crate) struct Graph {
     rows: Vec<ExecutionRow>,
     vertices: Vec<Vertex>,
     /// The state of each vertex. It is stored apart from the other data because a search reads
@@ -68,7 +69,7 @@ pub struct Graph {
 
 impl Graph {
     /// Creates the graph of a cluster of `replicas`, with nothing committed.
-    pub fn new(replicas: usize) -> Self {
+    pub(crate) fn new(replicas: usize) -> Self {
         Self {
             rows: vec![ExecutionRow::default(); replicas],
             vertices: Vec::new(),
@@ -85,7 +86,7 @@ impl Graph {
     }
 
     /// Adds a committed instance.
-    pub fn commit(
+    pub(crate) fn commit(
         &mut self,
         instance: InstanceId,
         attributes: Attributes,
@@ -116,13 +117,13 @@ impl Graph {
 
     /// Whether all dependencies of the vertex lie in the executed prefixes of their rows. If not,
     /// they may still be executed.
-    pub fn has_executed_deps(&self, vertex: VertexId) -> bool {
+    pub(crate) fn has_executed_deps(&self, vertex: VertexId) -> bool {
         self.has_executed(&self.vertex(vertex).attributes.deps)
     }
 
     /// Marks an instance as executed without a vertex, if it follows the executed prefix of its row
     /// and its dependencies are executed. Returns whether it did. The graph must have no vertices.
-    pub fn append_executed(&mut self, instance: InstanceId, deps: &Dependencies) -> bool {
+    pub(crate) fn append_executed(&mut self, instance: InstanceId, deps: &Dependencies) -> bool {
         self.has_executed(deps)
             && self.rows[instance.replica.index()].append_executed(instance.slot)
     }
@@ -133,32 +134,32 @@ impl Graph {
     }
 
     /// Returns the number of rows.
-    pub fn replicas(&self) -> usize {
+    pub(crate) fn replicas(&self) -> usize {
         self.rows.len()
     }
 
     /// Returns the state of an instance; `None` if it is not committed.
-    pub fn cell(&self, instance: InstanceId) -> Option<Cell> {
+    pub(crate) fn cell(&self, instance: InstanceId) -> Option<Cell> {
         self.rows.get(instance.replica.index())?.cell(instance.slot)
     }
 
     /// Returns the length of the executed prefix of a row.
-    pub fn executed(&self, row: ReplicaId) -> u64 {
+    pub(crate) fn executed(&self, row: ReplicaId) -> u64 {
         self.rows[row.index()].executed()
     }
 
     /// Returns the length of the committed prefix of a row.
-    pub fn committed(&self, row: ReplicaId) -> u64 {
+    pub(crate) fn committed(&self, row: ReplicaId) -> u64 {
         self.rows[row.index()].watermark()
     }
 
     /// Marks the first `count` slots of a row as executed. The row must be empty.
-    pub fn restore_prefix(&mut self, row: ReplicaId, count: u64) {
+    pub(crate) fn restore_prefix(&mut self, row: ReplicaId, count: u64) {
         self.rows[row.index()].restore_prefix(count);
     }
 
     /// Marks an instance as executed that was executed before a crash.
-    pub fn restore(&mut self, instance: InstanceId) {
+    pub(crate) fn restore(&mut self, instance: InstanceId) {
         let row = instance.replica;
         self.rows[row.index()].commit(instance.slot, Cell::Executed);
         self.admit(row);
@@ -166,45 +167,45 @@ impl Graph {
     }
 
     /// Forgets a key. All its instances must be executed.
-    pub fn forget(&mut self, key: KeyId) {
+    pub(crate) fn forget(&mut self, key: KeyId) {
         self.tails.forget(key);
         self.index.forget(key);
     }
 
     /// Returns the data of a vertex.
-    pub fn vertex(&self, vertex: VertexId) -> &Vertex {
+    pub(crate) fn vertex(&self, vertex: VertexId) -> &Vertex {
         &self.vertices[vertex.index()]
     }
 
     /// Whether the vertex is a link: it stands for instances and is not one itself.
-    pub fn is_link(&self, vertex: VertexId) -> bool {
+    pub(crate) fn is_link(&self, vertex: VertexId) -> bool {
         vertex.index() >= self.vertices.len()
     }
 
     /// Returns the number of a link among all links; `None` for an instance.
-    pub fn link_number(&self, vertex: VertexId) -> Option<usize> {
+    pub(crate) fn link_number(&self, vertex: VertexId) -> Option<usize> {
         vertex.index().checked_sub(self.vertices.len())
     }
 
     /// Removes all links after the search that created them.
-    pub fn remove_links(&mut self) {
+    pub(crate) fn remove_links(&mut self) {
         self.states.truncate(self.vertices.len());
         self.waiting.truncate(self.vertices.len());
     }
 
     /// Returns the state of a vertex.
-    pub fn state(&self, vertex: VertexId) -> VertexState {
+    pub(crate) fn state(&self, vertex: VertexId) -> VertexState {
         self.states[vertex.index()]
     }
 
     /// Sets the state of a vertex.
-    pub fn set_state(&mut self, vertex: VertexId, state: VertexState) {
+    pub(crate) fn set_state(&mut self, vertex: VertexId, state: VertexState) {
         self.states[vertex.index()] = state;
     }
 
     /// Makes a vertex wait for `on`, which waits itself or has a gap in its prefix. If `vertex` is
     /// `on`, it waits until its gap is closed. Returns whether the vertex has waited before.
-    pub fn wait(&mut self, vertex: VertexId, on: VertexId) -> bool {
+    pub(crate) fn wait(&mut self, vertex: VertexId, on: VertexId) -> bool {
         let gap = if vertex == on { self.gap(vertex) } else { None };
         self.set_state(vertex, VertexState::Waiting);
         if self.is_link(vertex) {
@@ -218,7 +219,7 @@ impl Graph {
     }
 
     /// Frees the instances that wait for a row and whose prefix there is now committed.
-    pub fn free(&mut self, row: ReplicaId, candidates: &mut Vec<VertexId>) {
+    pub(crate) fn free(&mut self, row: ReplicaId, candidates: &mut Vec<VertexId>) {
         let committed = self.rows[row.index()].watermark();
         let Self { states, waiting, .. } = self;
         waiting.free(row, committed, |vertex| {
@@ -230,7 +231,7 @@ impl Graph {
     /// Returns the vertex that others should wait for if they reach `vertex`, provided that it
     /// certainly still waits. This is the vertex itself; for a link, it is the vertex that the link
     /// waits for.
-    pub fn blocked(&mut self, vertex: VertexId) -> Option<VertexId> {
+    pub(crate) fn blocked(&mut self, vertex: VertexId) -> Option<VertexId> {
         if self.state(vertex) != VertexState::Waiting {
             return None;
         }
@@ -239,38 +240,38 @@ impl Graph {
     }
 
     /// Returns the waiting vertices and their obstacles.
-    pub fn waiting(&self) -> &WaitingInstances {
+    pub(crate) fn waiting(&self) -> &WaitingInstances {
         &self.waiting
     }
 
     /// Marks a vertex as no longer waiting, so that a search can enter it.
-    pub fn resume(&mut self, vertex: VertexId) {
+    pub(crate) fn resume(&mut self, vertex: VertexId) {
         self.waiting.resume(vertex);
     }
 
     /// Whether another vertex may wait for this one.
-    pub fn has_dependents(&self, vertex: VertexId) -> bool {
+    pub(crate) fn has_dependents(&self, vertex: VertexId) -> bool {
         self.waiting.has_dependents(vertex)
     }
 
     /// Removes and returns the instances that wait for a vertex. The vertex is ready to execute.
-    pub fn take_dependents(&mut self, vertex: VertexId) -> Vec<VertexId> {
+    pub(crate) fn take_dependents(&mut self, vertex: VertexId) -> Vec<VertexId> {
         self.waiting.take_dependents(vertex)
     }
 
     /// Returns the uncommitted instance that the vertex waits for, if any.
-    pub fn blocker(&self, vertex: VertexId) -> Option<InstanceId> {
+    pub(crate) fn blocker(&self, vertex: VertexId) -> Option<InstanceId> {
         self.waiting.row_of(vertex).map(|row| self.first_uncommitted(row))
     }
 
     /// Returns every uncommitted instance that another instance waits for, in order.
-    pub fn blockers(&self) -> impl Iterator<Item = InstanceId> {
+    pub(crate) fn blockers(&self) -> impl Iterator<Item = InstanceId> {
         self.waiting.rows().map(|row| self.first_uncommitted(row))
     }
 
     /// Returns each row whose first gap has moved since the last report: the lowest key among the
     /// instances that wait for the row, and the new gap.
-    pub fn moved_gaps(&mut self) -> Vec<(Key, InstanceId)> {
+    pub(crate) fn moved_gaps(&mut self) -> Vec<(Key, InstanceId)> {
         if self.blockers().next().is_none() {
             return Vec::new();
         }
@@ -288,14 +289,14 @@ impl Graph {
 
     /// Returns the sort key of a vertex. All links share the highest key; their order does not
     /// matter.
-    pub fn key(&self, vertex: VertexId) -> Key {
+    pub(crate) fn key(&self, vertex: VertexId) -> Key {
         let vertex = self.vertices.get(vertex.index());
         vertex.map_or(LINK_KEY, |vertex| (vertex.attributes.seq, vertex.instance))
     }
 
     /// Returns the first uncommitted instance in the prefix of the vertex. This is never the vertex
     /// itself, which is committed.
-    pub fn gap(&self, vertex: VertexId) -> Option<InstanceId> {
+    pub(crate) fn gap(&self, vertex: VertexId) -> Option<InstanceId> {
         let deps = &self.vertex(vertex).attributes.deps;
         let mut gaps = ReplicaId::all(self.rows.len()).map(|row| self.first_uncommitted(row));
         gaps.find(|gap| deps.contains(*gap))
@@ -323,7 +324,12 @@ impl Graph {
     /// entries.
     ///
     /// Returns the highest `seq` among the targets if it is known without the index.
-    pub fn edges(&mut self, vertex: VertexId, edges: &mut Edges, links: &mut Links) -> Option<u64> {
+    pub(crate) fn edges(
+        &mut self,
+        vertex: VertexId,
+        edges: &mut Edges,
+        links: &mut Links,
+    ) -> Option<u64> {
         let has_more = !self.scans.is_empty() && self.scan_edges(vertex, edges);
         let start = edges.end();
         if let Some(highest) = self.direct_edges(vertex, edges) {
@@ -382,7 +388,7 @@ impl Graph {
 
     /// Appends the edges of a link: to the first instance that it covers, and to the link that
     /// covers the rest unless that instance reaches the rest.
-    pub fn link_edges(&mut self, link: Link, edges: &mut Edges, links: &mut Links) {
+    pub(crate) fn link_edges(&mut self, link: Link, edges: &mut Edges, links: &mut Links) {
         let Self { rows, states, index, .. } = self;
         let row = &rows[link.row.index()];
         let mut stale = 0;
@@ -445,7 +451,10 @@ impl Graph {
     }
 
     /// Removes vertices and marks their instances as executed.
-    pub fn execute(&mut self, executed: impl ExactSizeIterator<Item = (VertexId, InstanceId)>) {
+    pub(crate) fn execute(
+        &mut self,
+        executed: impl ExactSizeIterator<Item = (VertexId, InstanceId)>,
+    ) {
         if executed.len() == self.vertices.len() - self.vacant.len() {
             return self.execute_all();
         }
@@ -512,7 +521,7 @@ impl Graph {
 
     /// Sets [`Pending::covered_key`] of all unindexed instances, so that [`Graph::edges`] can use
     /// it. Most instances are executed right after their commit and never need this.
-    pub fn classify(&mut self) {
+    pub(crate) fn classify(&mut self) {
         let Self { rows, vertices, tails, unindexed, classified, .. } = self;
         for instance in &unindexed[*classified..] {
             let cell = rows[instance.replica.index()].cell_mut(instance.slot);

@@ -10,7 +10,7 @@ use crate::keys::{ByKey, KeyAccess, KeyId};
 
 /// The instances below the watermarks of their rows, by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Index {
+pub(crate) struct Index {
     lists: Vec<Lists>,
 }
 
@@ -26,7 +26,7 @@ struct Lists {
 impl Index {
     /// Adds an instance that depends on the first `prefix` slots of its own row. The instances of a
     /// row must be added in slot order.
-    pub fn admit(
+    pub(crate) fn admit(
         &mut self,
         instance: InstanceId,
         prefix: u64,
@@ -53,7 +53,7 @@ impl Index {
     }
 
     /// Returns the accesses of a key in `row`.
-    pub fn list(&self, key: KeyId, row: ReplicaId) -> Option<&List> {
+    pub(crate) fn list(&self, key: KeyId, row: ReplicaId) -> Option<&List> {
         self.lists.get(key.index())?.rows.iter().find(|list| list.row == row)
     }
 
@@ -61,7 +61,7 @@ impl Index {
     /// executed entries at the front of the lists are dropped at once. All other executed entries
     /// are dropped after walks have met as many as the lists have entries. The cleanup then costs
     /// no more than the useless visits that led to it.
-    pub fn report_stale(
+    pub(crate) fn report_stale(
         &mut self,
         key: KeyId,
         count: usize,
@@ -85,14 +85,14 @@ impl Index {
     }
 
     /// Forgets the lists of a key. All instances in them must be executed.
-    pub fn forget(&mut self, key: KeyId) {
+    pub(crate) fn forget(&mut self, key: KeyId) {
         if let Some(lists) = self.lists.get_mut(key.index()) {
             *lists = Lists::default();
         }
     }
 
     /// Returns the last write of a key in `row` before the slot `end`.
-    pub fn write_before(&self, key: KeyId, row: ReplicaId, end: u64) -> Option<u64> {
+    pub(crate) fn write_before(&self, key: KeyId, row: ReplicaId, end: u64) -> Option<u64> {
         let list = self.list(key, row)?;
         list.write_before(end).map(|place| list.entries[place].slot)
     }
@@ -101,14 +101,14 @@ impl Index {
 /// The last instance of each row that accesses each key. This is enough to tell in constant time
 /// whether a write depends on all earlier accesses of its row.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Tails {
+pub(crate) struct Tails {
     /// The slot after that instance; 0 if no instance accesses the key.
     ends: ByKey<u64>,
 }
 
 impl Tails {
     /// Creates an empty table for a cluster of `replicas`.
-    pub fn new(replicas: usize) -> Self {
+    pub(crate) fn new(replicas: usize) -> Self {
         Self { ends: ByKey::new(replicas) }
     }
 
@@ -116,7 +116,7 @@ impl Tails {
     /// row must be added in slot order. Returns the key that the instance covers: the instance
     /// accesses only this key, writes it, and depends on all earlier accesses of the key in its
     /// row.
-    pub fn push(
+    pub(crate) fn push(
         &mut self,
         instance: InstanceId,
         prefix: u64,
@@ -132,14 +132,14 @@ impl Tails {
     }
 
     /// Forgets a key. All its instances must be executed.
-    pub fn forget(&mut self, key: KeyId) {
+    pub(crate) fn forget(&mut self, key: KeyId) {
         self.ends.forget(key);
     }
 }
 
 /// The instances of one row that access one key, in slot order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct List {
+pub(crate) struct List {
     /// The row.
     pub row: ReplicaId,
     entries: VecDeque<AccessEntry>,
@@ -213,7 +213,7 @@ impl List {
     /// `FLOOR_AFTER` visits it computes `floor`, which is expensive, and visits nothing below it.
     /// After `VISITS_MAX` visits it stops and returns the next slot; the caller adds a link that
     /// covers this slot and all below it.
-    pub fn walk(
+    pub(crate) fn walk(
         &self,
         slots: Range<u64>,
         on_behalf_of_write: bool,
@@ -243,7 +243,7 @@ impl List {
 
     /// Visits the last entry up to `slot` on behalf of a link. Returns the next slot below it that
     /// the entry does not reach, if any.
-    pub fn step(&self, slot: u64, reads: bool, mut visit: impl FnMut(u64)) -> Option<u64> {
+    pub(crate) fn step(&self, slot: u64, reads: bool, mut visit: impl FnMut(u64)) -> Option<u64> {
         let place = self.last_before(slot.saturating_add(1), reads)?;
         visit(self.entries[place].slot);
         self.next_down(place, reads).map(|next| self.entries[next].slot)

@@ -19,7 +19,7 @@ use crate::keys::KeyId;
 
 /// The range that a link covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Link {
+pub(crate) struct Link {
     /// The key that the instances access.
     pub key: KeyId,
     /// Their row.
@@ -32,7 +32,7 @@ pub struct Link {
 
 /// The links of one search.
 #[derive(Debug, Default)]
-pub struct Links {
+pub(crate) struct Links {
     vertices: BTreeMap<Link, VertexId>,
     /// All links in order of creation. Their vertices have consecutive ids in the same order.
     all: Vec<Link>,
@@ -41,7 +41,7 @@ pub struct Links {
 impl Links {
     /// Returns the vertex of a link. A new link gets the vertex that `new` creates, which follows
     /// those of all others.
-    pub fn vertex(&mut self, link: Link, new: impl FnOnce() -> VertexId) -> VertexId {
+    pub(crate) fn vertex(&mut self, link: Link, new: impl FnOnce() -> VertexId) -> VertexId {
         *self.vertices.entry(link).or_insert_with(|| {
             self.all.push(link);
             new()
@@ -49,7 +49,7 @@ impl Links {
     }
 
     /// Returns the link with the given number among all links.
-    pub fn link(&self, number: usize) -> Link {
+    pub(crate) fn link(&self, number: usize) -> Link {
         self.all[number]
     }
 }

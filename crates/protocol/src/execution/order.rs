@@ -8,7 +8,7 @@ use crate::execution::graph::Graph;
 
 /// Returns the components in execution order: each component after those that it depends on, and
 /// among all ready components the one with the lowest first member first.
-pub fn execution_order(found: &FoundComponents, graph: &Graph) -> Vec<usize> {
+pub(crate) fn execution_order(found: &FoundComponents, graph: &Graph) -> Vec<usize> {
     let least = |component: &usize| found.least(*component);
     // The search completes a component after all those that it depends on. `seq` grows along
     // dependencies, so this order usually ascends already. Then it is the execution order.

@@ -51,7 +51,7 @@ struct RowWaiters {
 
 /// All waiting instances.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct WaitingInstances {
+pub(crate) struct WaitingInstances {
     /// Indexed by [`VertexId`]; long enough for every instance and link that has ever waited.
     vertices: Vec<VertexWait>,
     /// The instances that wait for an instance. Some entries are stale: an instance stays listed
@@ -62,7 +62,7 @@ pub struct WaitingInstances {
 
 impl WaitingInstances {
     /// Creates an empty state for a cluster of `replicas`.
-    pub fn new(replicas: usize) -> Self {
+    pub(crate) fn new(replicas: usize) -> Self {
         Self {
             vertices: Vec::new(),
             dependents: BTreeMap::new(),
@@ -85,7 +85,7 @@ impl WaitingInstances {
 
     /// Makes an instance wait until the first `end` slots of a row are committed; `committed` of
     /// them are so far. Returns whether the instance has waited before.
-    pub fn make_wait_for_row(
+    pub(crate) fn make_wait_for_row(
         &mut self,
         (vertex, key): (VertexId, Key),
         row: ReplicaId,
@@ -100,18 +100,18 @@ impl WaitingInstances {
     }
 
     /// Makes an instance wait for the instance `on`. Returns whether it has waited before.
-    pub fn make_wait_for_instance(&mut self, vertex: VertexId, on: VertexId) -> bool {
+    pub(crate) fn make_wait_for_instance(&mut self, vertex: VertexId, on: VertexId) -> bool {
         self.dependents.entry(on).or_default().push(vertex);
         self.set(vertex, Wait::Vertex(on))
     }
 
     /// Makes a link wait for the instance `on` until the search that created the link ends.
-    pub fn make_link_wait(&mut self, link: VertexId, on: VertexId) {
+    pub(crate) fn make_link_wait(&mut self, link: VertexId, on: VertexId) {
         self.set(link, Wait::Vertex(on));
     }
 
     /// Returns the instance that a link waits for.
-    pub fn obstacle_of_link(&self, link: VertexId) -> Option<VertexId> {
+    pub(crate) fn obstacle_of_link(&self, link: VertexId) -> Option<VertexId> {
         match self.wait(link)? {
             Wait::Vertex(on) => Some(on),
             Wait::Row(_) => None,
@@ -120,7 +120,7 @@ impl WaitingInstances {
 
     /// Ends the wait of the instances that need at most the first `committed` instances of the leader
     /// `row`, and passes each of them to `freed`.
-    pub fn free(&mut self, row: ReplicaId, committed: u64, mut freed: impl FnMut(VertexId)) {
+    pub(crate) fn free(&mut self, row: ReplicaId, committed: u64, mut freed: impl FnMut(VertexId)) {
         let waiters = &mut self.rows[row.index()];
         while let Some((end, ..)) = waiters.by_end.first()
             && *end <= committed
@@ -136,17 +136,17 @@ impl WaitingInstances {
     }
 
     /// Marks an instance or link as no longer waiting, since a search enters it.
-    pub fn resume(&mut self, vertex: VertexId) {
+    pub(crate) fn resume(&mut self, vertex: VertexId) {
         self.vertices[vertex.index()].wait = None;
     }
 
     /// Returns whether another instance may wait for this one.
-    pub fn has_dependents(&self, vertex: VertexId) -> bool {
+    pub(crate) fn has_dependents(&self, vertex: VertexId) -> bool {
         !self.dependents.is_empty() && self.dependents.contains_key(&vertex)
     }
 
     /// Removes and returns the instances that wait for an instance that is ready to execute.
-    pub fn take_dependents(&mut self, vertex: VertexId) -> Vec<VertexId> {
+    pub(crate) fn take_dependents(&mut self, vertex: VertexId) -> Vec<VertexId> {
         if self.dependents.is_empty() {
             return Vec::new();
         }
@@ -156,19 +156,19 @@ impl WaitingInstances {
     }
 
     /// Forgets an executed instance.
-    pub fn forget(&mut self, vertex: VertexId) {
+    pub(crate) fn forget(&mut self, vertex: VertexId) {
         if let Some(entry) = self.vertices.get_mut(vertex.index()) {
             *entry = VertexWait::default();
         }
     }
 
     /// Forgets all links: the vertices from index `vertices` on.
-    pub fn truncate(&mut self, vertices: usize) {
+    pub(crate) fn truncate(&mut self, vertices: usize) {
         self.vertices.truncate(vertices);
     }
 
     /// Forgets all instances. All of them are executed.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.vertices.clear();
         if !self.dependents.is_empty() {
             self.dependents.clear();
@@ -179,7 +179,7 @@ impl WaitingInstances {
     /// if the instance does not wait, or if its root is free. On the way, moves instances closer to
     /// the root, so that the next call is faster (path compression). Never makes an instance wait for
     /// one that does not wait itself: that one may be ready, and its dependents may be freed already.
-    pub fn find_row(&mut self, mut vertex: VertexId) -> Option<ReplicaId> {
+    pub(crate) fn find_row(&mut self, mut vertex: VertexId) -> Option<ReplicaId> {
         loop {
             let on = match self.wait(vertex)? {
                 Wait::Row(row) => return Some(row),
@@ -195,7 +195,7 @@ impl WaitingInstances {
     }
 
     /// Returns the same row as [`WaitingInstances::find_row`], but changes nothing.
-    pub fn row_of(&self, mut vertex: VertexId) -> Option<ReplicaId> {
+    pub(crate) fn row_of(&self, mut vertex: VertexId) -> Option<ReplicaId> {
         loop {
             match self.wait(vertex)? {
                 Wait::Row(row) => return Some(row),
@@ -206,7 +206,7 @@ impl WaitingInstances {
 
     /// Returns each instance that waits for another one, with that one. Those that wait for the same
     /// one are in the order in which they continue.
-    pub fn pairs(&self) -> Vec<(VertexId, VertexId)> {
+    pub(crate) fn pairs(&self) -> Vec<(VertexId, VertexId)> {
         let mut seen = BTreeSet::new();
         let listed = self.dependents.iter().flat_map(|(on, all)| all.iter().map(|it| (*it, *on)));
         listed
@@ -215,7 +215,7 @@ impl WaitingInstances {
     }
 
     /// Returns the rows that at least one instance waits for.
-    pub fn rows(&self) -> impl Iterator<Item = ReplicaId> {
+    pub(crate) fn rows(&self) -> impl Iterator<Item = ReplicaId> {
         let rows = self.rows.iter().enumerate();
         rows.filter(|(_, row)| !row.keys.is_empty()).map(|(row, _)| ReplicaId::from_index(row))
     }
@@ -223,7 +223,11 @@ impl WaitingInstances {
     /// Returns the lowest key of the instances that wait for a row, if the first gap of the row has
     /// moved since the last report. `committed` is the slot of the gap, which is the length of the
     /// committed prefix.
-    pub fn lowest_key_if_gap_moved(&mut self, row: ReplicaId, committed: u64) -> Option<Key> {
+    pub(crate) fn lowest_key_if_gap_moved(
+        &mut self,
+        row: ReplicaId,
+        committed: u64,
+    ) -> Option<Key> {
         let waiters = &mut self.rows[row.index()];
         let least = waiters.keys.first().copied()?;
         (std::mem::replace(&mut waiters.reported, committed) != committed).then_some(least)

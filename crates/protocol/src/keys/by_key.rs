@@ -9,7 +9,7 @@ use crate::keys::KeyId;
 /// One value for each key and each row of the log. Missing values are the default. The values of
 /// one key are adjacent in memory because callers read them together.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct ByKey<T> {
+pub(crate) struct ByKey<T> {
     rows: usize,
     /// The values of all rows of key 0, then those of key 1, and so on.
     held: Vec<T>,
@@ -17,18 +17,18 @@ pub struct ByKey<T> {
 
 impl<T: Copy + Default> ByKey<T> {
     /// Creates an empty table for a cluster with this many replicas, and so this many rows.
-    pub fn new(rows: usize) -> Self {
+    pub(crate) fn new(rows: usize) -> Self {
         Self { rows, held: Vec::new() }
     }
 
     /// Returns the values of a key by row; an empty slice if the table has no entry for the key.
-    pub fn rows(&self, key: KeyId) -> &[T] {
+    pub(crate) fn rows(&self, key: KeyId) -> &[T] {
         let start = key.index() * self.rows;
         self.held.get(start..start + self.rows).unwrap_or_default()
     }
 
     /// Returns the value of a key and row for modification.
-    pub fn row_mut(&mut self, key: KeyId, row: ReplicaId) -> &mut T {
+    pub(crate) fn row_mut(&mut self, key: KeyId, row: ReplicaId) -> &mut T {
         let place = key.index() * self.rows + row.index();
         if place >= self.held.len() {
             self.held.resize((key.index() + 1) * self.rows, T::default());
@@ -37,7 +37,7 @@ impl<T: Copy + Default> ByKey<T> {
     }
 
     /// Resets the values of a key to the default.
-    pub fn forget(&mut self, key: KeyId) {
+    pub(crate) fn forget(&mut self, key: KeyId) {
         let start = key.index() * self.rows;
         if let Some(rows) = self.held.get_mut(start..start + self.rows) {
             rows.fill(T::default());

@@ -33,18 +33,18 @@ fn index(key: &(impl KeyText + ?Sized), count: usize) -> usize {
 }
 
 impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
-    pub fn get(&self, key: &(impl KeyText + ?Sized)) -> Option<&V> {
+    pub(crate) fn get(&self, key: &(impl KeyText + ?Sized)) -> Option<&V> {
         let tables = self.tables.as_slice();
         tables[index(key, tables.len())].get(key)
     }
 
-    pub fn get_mut(&mut self, key: &(impl KeyText + ?Sized)) -> Option<&mut V> {
+    pub(crate) fn get_mut(&mut self, key: &(impl KeyText + ?Sized)) -> Option<&mut V> {
         let tables = self.tables.as_mut_slice();
         tables[index(key, tables.len())].get_mut(key)
     }
 
     /// Returns the value of `key`. If there is none, inserts the result of `new`.
-    pub fn get_or_insert_with(&mut self, key: &Key, new: impl FnOnce() -> V) -> &mut V {
+    pub(crate) fn get_or_insert_with(&mut self, key: &Key, new: impl FnOnce() -> V) -> &mut V {
         self.make_room();
         let index = index(key, self.tables.len());
         self.tables[index].get_or_insert_with(key, |_| {
@@ -54,7 +54,7 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
     }
 
     /// Sets the value of `key`.
-    pub fn insert(&mut self, key: Key, value: V) {
+    pub(crate) fn insert(&mut self, key: Key, value: V) {
         self.make_room();
         let index = index(&key, self.tables.len());
         self.len += usize::from(self.tables[index].insert(key, value).is_none());
@@ -79,7 +79,7 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
     }
 
     /// Removes `key` and returns its value.
-    pub fn remove(&mut self, key: &str) -> Option<V> {
+    pub(crate) fn remove(&mut self, key: &str) -> Option<V> {
         let index = index(key, self.tables.len());
         let value = self.tables[index].remove(key)?;
         self.tables[index].shrink_if_sparse();
@@ -88,7 +88,7 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
     }
 
     /// See [`KeyMap::prefetch`].
-    pub fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
+    pub(crate) fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
         match self.tables.as_slice() {
             [only] => only.prefetch(keys, load),
             tables => prefetch_in(|hash| &tables[table_of(hash, tables.len())], keys, load),
@@ -96,11 +96,11 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
     }
 
     /// Returns all keys and values. No result may depend on their order.
-    pub fn unordered(&self) -> impl Iterator<Item = &(Key, V)> {
+    pub(crate) fn unordered(&self) -> impl Iterator<Item = &(Key, V)> {
         self.tables.iter().flat_map(KeyMap::unordered)
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.len
     }
 }

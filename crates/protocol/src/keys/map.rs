@@ -83,7 +83,7 @@ impl<V> KeyMap<V> {
 
     /// Returns the value of `key` for modification.
     #[inline]
-    pub fn get_mut(&mut self, key: &(impl KeyText + ?Sized)) -> Option<&mut V> {
+    pub(crate) fn get_mut(&mut self, key: &(impl KeyText + ?Sized)) -> Option<&mut V> {
         self.entries.find_mut(hash(key), |(held, _)| key == held).map(|(_, value)| value)
     }
 
@@ -101,18 +101,18 @@ impl<V> KeyMap<V> {
     ///
     /// Separate lookups wait for the memory of one key after another. These short loops let the
     /// processor wait for many at once.
-    pub fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
+    pub(crate) fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
         prefetch_in(|_| self, keys, load);
     }
 
     /// Removes the keys for whose values `keep` returns false. The order of the calls is
     /// unspecified.
-    pub fn retain(&mut self, mut keep: impl FnMut(&V) -> bool) {
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&V) -> bool) {
         self.entries.retain(|(_, value)| keep(value));
     }
 
     /// Removes `key` and returns its value.
-    pub fn remove(&mut self, key: &str) -> Option<V> {
+    pub(crate) fn remove(&mut self, key: &str) -> Option<V> {
         let ((_, value), _) =
             self.entries.find_entry(hash(key), |(held, _)| key == held).ok()?.remove();
         Some(value)
@@ -138,13 +138,8 @@ impl<V> KeyMap<V> {
     }
 
     /// Returns the number of keys.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.entries.len()
-    }
-
-    /// Whether the map is empty.
-    pub fn is_empty(&self) -> bool {
-        self.entries.is_empty()
     }
 }
 

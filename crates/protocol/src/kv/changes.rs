@@ -13,7 +13,7 @@ pub struct Change {
 
 impl Change {
     /// Returns the bytes of the key and the value.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         self.key.len() + self.value.as_ref().map_or(0, Value::len)
     }
 }
@@ -24,7 +24,7 @@ pub(crate) struct ChangeLog(Vec<(Change, bool)>);
 
 impl ChangeLog {
     /// Returns the changes of each command.
-    pub fn commands(&self) -> impl Iterator<Item = impl Iterator<Item = &Change> + Clone> {
+    pub(crate) fn commands(&self) -> impl Iterator<Item = impl Iterator<Item = &Change> + Clone> {
         let commands = self.0.chunk_by(|_, (_, is_same_command)| *is_same_command);
         commands.map(|changes| changes.iter().map(|(change, _)| change))
     }
@@ -35,19 +35,19 @@ impl ChangeLog {
 pub(super) struct Recorder(pub Option<ChangeLog>);
 
 impl Recorder {
-    pub fn record(&mut self, key: &Key, value: Option<&Value>) {
+    pub(crate) fn record(&mut self, key: &Key, value: Option<&Value>) {
         if let Some(ChangeLog(changes)) = &mut self.0 {
             changes.push((Change { key: key.clone(), value: value.cloned() }, false));
         }
     }
 
     /// Returns the index of the next change.
-    pub fn position(&self) -> usize {
+    pub(crate) fn position(&self) -> usize {
         self.0.as_ref().map_or(0, |log| log.0.len())
     }
 
     /// Records that one command has made the changes from the index `first` on.
-    pub fn join_from(&mut self, first: usize) {
+    pub(crate) fn join_from(&mut self, first: usize) {
         let later = self.0.iter_mut().flat_map(|log| log.0[first..].iter_mut().skip(1));
         later.for_each(|(_, is_same_command)| *is_same_command = true);
     }

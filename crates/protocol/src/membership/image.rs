@@ -9,7 +9,7 @@ use crate::time::Time;
 use crate::validity::{ClusterRange, InvalidState, ensure};
 
 impl<M: StateMachine> Participant<M> {
-    pub fn image(&self) -> ReplicaImage {
+    pub(crate) fn image(&self) -> ReplicaImage {
         ReplicaImage {
             change: (self.change != ChangeImage::default()).then(|| Box::new(self.change.clone())),
             learner: self.learner().and_then(|learner| learner.image().running),
@@ -17,7 +17,10 @@ impl<M: StateMachine> Participant<M> {
         }
     }
 
-    pub fn from_image(options: Options, mut image: ReplicaImage) -> Result<Self, InvalidState> {
+    pub(crate) fn from_image(
+        options: Options,
+        mut image: ReplicaImage,
+    ) -> Result<Self, InvalidState> {
         let (change, running) = (*image.change.take().unwrap_or_default(), image.learner.take());
         let mut this = Self { change, ..Self::new(Replica::from_image(options, image)?) };
         ensure!(this.is_possible(), "the membership change is impossible");
@@ -62,7 +65,7 @@ impl<M: StateMachine> Participant<M> {
 
 impl Participant<Store> {
     /// Pays for all that a crash loses.
-    pub fn volatile_fits_in(&self, budget: &mut Budget) -> bool {
+    pub(crate) fn volatile_fits_in(&self, budget: &mut Budget) -> bool {
         let mut previous = self.change.previous.iter().map(|commit| &commit.payload);
         self.replica.volatile_fits_in(budget)
             && self.learner().is_none_or(|learner| learner.volatile_fits_in(budget))

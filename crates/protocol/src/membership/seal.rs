@@ -18,7 +18,7 @@ use crate::time::Time;
 
 impl<M: StateMachine> Participant<M> {
     /// Begins a change, unless [`ChangeRequest::check`] refuses it.
-    pub fn request(&mut self, now: Time, request: &ChangeRequest, out: &mut Vec<Output>) {
+    pub(crate) fn request(&mut self, now: Time, request: &ChangeRequest, out: &mut Vec<Output>) {
         if request.check(self.replica.options(), self.membership()).is_ok() {
             let start = self.begin_step(out);
             self.begin_ballot(1, request.members.clone(), out);

@@ -58,15 +58,15 @@ pub(super) struct Batcher<C> {
 }
 
 impl<C> Batcher<C> {
-    pub fn new(limits: BatchLimits) -> Self {
+    pub(crate) fn new(limits: BatchLimits) -> Self {
         Self { limits, waiting: VecDeque::new(), is_closed: false, splitter: Splitter::default() }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.waiting.len()
     }
 
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         requests: impl IntoIterator<Item = Request<C>>,
         grouping: Grouping,
@@ -84,7 +84,11 @@ impl<C> Batcher<C> {
 
     /// Puts the requests of the next batch in the order of their parts, and returns the size of each part.
     /// `replica` is `None` if it is down.
-    pub fn arrange(&mut self, now: Time, replica: Option<&Replica<Store>>) -> SmallVec<[usize; 1]> {
+    pub(crate) fn arrange(
+        &mut self,
+        now: Time,
+        replica: Option<&Replica<Store>>,
+    ) -> SmallVec<[usize; 1]> {
         let count = self.next_batch();
         let members = self.waiting.range(..count).map(|(joins, request)| Member {
             operation: &request.operation,
@@ -111,7 +115,7 @@ impl<C> Batcher<C> {
     }
 
     /// Takes the first requests.
-    pub fn take(&mut self, count: usize) -> impl ExactSizeIterator<Item = Request<C>> {
+    pub(crate) fn take(&mut self, count: usize) -> impl ExactSizeIterator<Item = Request<C>> {
         self.waiting.drain(..count).map(|(_, request)| request)
     }
 

@@ -37,22 +37,26 @@ pub(super) struct Clients<C> {
 }
 
 impl<C: Requester> Clients<C> {
-    pub fn new(first_number: u64) -> Self {
+    pub(crate) fn new(first_number: u64) -> Self {
         Self { named: BTreeMap::new(), anonymous: Row::default(), next_number: first_number }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.named.is_empty() && self.anonymous.is_empty()
     }
 
     /// Returns the number for an anonymous request.
-    pub fn take_number(&mut self) -> u64 {
+    pub(crate) fn take_number(&mut self) -> u64 {
         self.next_number += 1;
         self.next_number - 1
     }
 
     /// Keeps the client of a request to the replica `at`, and returns the command to propose.
-    pub fn add(&mut self, at: ReplicaId, Request { id, operation, client }: Request<C>) -> Command {
+    pub(crate) fn add(
+        &mut self,
+        at: ReplicaId,
+        Request { id, operation, client }: Request<C>,
+    ) -> Command {
         let Some(request) = id else {
             let number = self.take_number();
             self.anonymous.insert(number, client);
@@ -66,7 +70,7 @@ impl<C: Requester> Clients<C> {
     }
 
     /// Removes the clients that wait for a reply, and passes it to `answer` for each.
-    pub fn answer(&mut self, reply: Reply, mut answer: impl FnMut(C, Reply)) {
+    pub(crate) fn answer(&mut self, reply: Reply, mut answer: impl FnMut(C, Reply)) {
         if let Client::Anonymous(_) = reply.command.request.client {
             if let Some(client) = self.anonymous.remove(reply.command.request.number) {
                 answer(client, reply);
@@ -78,7 +82,7 @@ impl<C: Requester> Clients<C> {
     }
 
     /// Removes the clients of a command if it has some, and all have left. Returns whether it did.
-    pub fn remove_abandoned(&mut self, command: &Command) -> bool {
+    pub(crate) fn remove_abandoned(&mut self, command: &Command) -> bool {
         if let Client::Anonymous(_) = command.request.client {
             let number = command.request.number;
             self.anonymous.get(number).is_some_and(C::has_left)
@@ -90,7 +94,7 @@ impl<C: Requester> Clients<C> {
     }
 
     /// Removes all clients.
-    pub fn take_all(&mut self) -> Vec<C> {
+    pub(crate) fn take_all(&mut self) -> Vec<C> {
         let numbers: Vec<_> = self.anonymous.iter().map(|(number, _)| number).collect();
         let anonymous = numbers.into_iter().filter_map(|number| self.anonymous.remove(number));
         std::mem::take(&mut self.named).into_values().flatten().chain(anonymous).collect()

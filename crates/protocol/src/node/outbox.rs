@@ -39,7 +39,7 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    pub fn new(rules: &'static NodeRules) -> Self {
+    pub(crate) fn new(rules: &'static NodeRules) -> Self {
         Self {
             rules,
             current: Vec::new(),
@@ -54,7 +54,7 @@ impl Outbox {
 
     /// Takes the outputs of a step, after which the durable state is `durable`. Leaves those in
     /// `outputs` that need not wait.
-    pub fn hold(&mut self, now: Time, outputs: &mut Vec<Effect>, durable: &Durable) {
+    pub(crate) fn hold(&mut self, now: Time, outputs: &mut Vec<Effect>, durable: &Durable) {
         let (rules, early) = (self.rules, self.early.as_ref());
         let waits = |output: &mut Effect| match output {
             Effect::Send(envelope) => {
@@ -68,17 +68,17 @@ impl Outbox {
     }
 
     /// Lets the next entry be due no later than this.
-    pub fn store_by(&mut self, due: Time) {
+    pub(crate) fn store_by(&mut self, due: Time) {
         self.due = Some(self.due.map_or(due, |earlier| earlier.min(due)));
     }
 
     /// Returns when the changes since the last entry must be stored.
-    pub fn due(&self) -> Option<Time> {
+    pub(crate) fn due(&self) -> Option<Time> {
         self.due
     }
 
     /// Lets the outputs since the last entry wait for this one. Returns it, unless it is empty.
-    pub fn add_entry(&mut self, entry: JournalEntry) -> Option<JournalEntry> {
+    pub(crate) fn add_entry(&mut self, entry: JournalEntry) -> Option<JournalEntry> {
         let entry = (!entry.is_empty()).then_some(entry);
         self.entries += u64::from(entry.is_some());
         let early = entry.as_ref().and_then(EarlyProposals::after);
@@ -89,22 +89,22 @@ impl Outbox {
     }
 
     /// Records that the first `count` entries are on the disk.
-    pub fn set_stored(&mut self, count: u64) {
+    pub(crate) fn set_stored(&mut self, count: u64) {
         self.stored = self.stored.max(count);
     }
 
     /// Returns the number of the last entry.
-    pub fn entries(&self) -> u64 {
+    pub(crate) fn entries(&self) -> u64 {
         self.entries
     }
 
     /// Returns whether the entry with this number is on the disk.
-    pub fn has_stored(&self, entry: u64) -> bool {
+    pub(crate) fn has_stored(&self, entry: u64) -> bool {
         self.rules.is_stored(entry, self.stored)
     }
 
     /// Appends the outputs that may leave to `outputs`.
-    pub fn release(&mut self, outputs: &mut Vec<Effect>) {
+    pub(crate) fn release(&mut self, outputs: &mut Vec<Effect>) {
         let (rules, stored) = (self.rules, self.stored);
         let known = self.next_early.partition_point(|it| rules.permits_early(it.0, stored));
         self.early = self.next_early.drain(..known).next_back().map(|it| it.1).or(self.early);
@@ -113,12 +113,12 @@ impl Outbox {
     }
 
     /// Returns whether no output waits.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.current.is_empty() && self.waiting.is_empty()
     }
 
     /// Returns whether the replica is not too far ahead of the disk.
-    pub fn has_room(&self) -> bool {
+    pub(crate) fn has_room(&self) -> bool {
         self.waiting.len() < WAITING_MAX && self.entries - self.stored < ENTRIES_MAX
     }
 }

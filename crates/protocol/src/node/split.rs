@@ -52,7 +52,7 @@ pub(super) struct Splitter {
 
 impl Splitter {
     /// Returns the number of each member's part, or `None` if the batch stays whole.
-    pub fn split<'a, M: StateMachine>(
+    pub(crate) fn split<'a, M: StateMachine>(
         &mut self,
         now: Time,
         replica: &Replica<M>,

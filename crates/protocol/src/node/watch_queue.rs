@@ -85,7 +85,7 @@ pub(super) struct Watches {
 
 impl Watches {
     /// Records that the journal entry with this number contains all steps so far.
-    pub fn note_entry(&mut self, entry: u64) {
+    pub(crate) fn note_entry(&mut self, entry: u64) {
         for watch in self.open.values_mut() {
             let latest = watch.queue.iter_mut().rev().take_while(|it| it.entry.is_none());
             latest.for_each(|it| it.entry = Some(entry));
@@ -120,7 +120,7 @@ struct Queued {
 }
 
 impl Watch {
-    pub fn new(prefix: &str, reason: ResetReason) -> Self {
+    pub(crate) fn new(prefix: &str, reason: ResetReason) -> Self {
         Self {
             listing: Listing::of(prefix),
             is_current: false,
@@ -132,15 +132,15 @@ impl Watch {
         }
     }
 
-    pub fn reset(&mut self, reason: ResetReason) {
+    pub(crate) fn reset(&mut self, reason: ResetReason) {
         *self = Self::new(&self.listing.prefix, self.reset.unwrap_or(reason));
     }
 
-    pub fn needs_page(&self) -> bool {
+    pub(crate) fn needs_page(&self) -> bool {
         !self.is_current && !self.has_page && self.reset.is_none()
     }
 
-    pub fn read_page(&mut self, store: &Store, entry: Option<u64>) {
+    pub(crate) fn read_page(&mut self, store: &Store, entry: Option<u64>) {
         let page = store.page(&self.listing);
         self.listing.after = page.continues_after().cloned();
         (self.is_current, self.has_page) = (!page.has_more, !page.entries.is_empty());
@@ -157,7 +157,7 @@ impl Watch {
     }
 
     /// Queues the changes of a step. Resets the watch if a command finds a backlog above `limit`.
-    pub fn add(&mut self, log: &ChangeLog, entry: Option<u64>, limit: usize) {
+    pub(crate) fn add(&mut self, log: &ChangeLog, entry: Option<u64>, limit: usize) {
         for command in log.commands() {
             let mut rest: usize =
                 command.clone().filter(|it| self.covers(&it.key)).map(weigh).sum();
@@ -192,7 +192,7 @@ impl Watch {
         }
     }
 
-    pub fn take(&mut self, is_stored: impl Fn(u64) -> bool) -> Option<WatchUpdate> {
+    pub(crate) fn take(&mut self, is_stored: impl Fn(u64) -> bool) -> Option<WatchUpdate> {
         if let Some(reason) = self.reset.take() {
             return Some(WatchUpdate::Reset(reason));
         }
@@ -204,7 +204,7 @@ impl Watch {
     }
 
     /// Returns whether an update waits for a journal entry that does not exist yet.
-    pub fn needs_entry(&self) -> bool {
+    pub(crate) fn needs_entry(&self) -> bool {
         self.queue.back().is_some_and(|last| last.entry.is_none())
     }
 }

@@ -70,13 +70,13 @@ impl Hash for OpenOrder {
 
 impl<M: StateMachine> Replica<M> {
     /// Orders a copy of the store, in place of an earlier order. A restart or a snapshot drops the order.
-    pub fn order_copy(&mut self, order: CopyOrder) {
+    pub(crate) fn order_copy(&mut self, order: CopyOrder) {
         let parts = vec![SnapshotContent::default()];
         self.copy.0 = Some(Box::new(OrderedCopy { order, draft: None, parts }));
     }
 
     /// Returns the next part of the ordered copy. `None` before its list, and after its last part.
-    pub fn read_copy(&mut self) -> Option<SnapshotContent> {
+    pub(crate) fn read_copy(&mut self) -> Option<SnapshotContent> {
         let OrderedCopy { draft, parts, .. } = self.copy.0.as_deref_mut()?;
         draft.as_mut()?.fill(Parts { list: parts, limit: PART_BYTES, wanted: 2 }, &self.store);
         let part = parts.remove(0);

@@ -14,18 +14,18 @@ pub(crate) struct Budget(pub u64);
 
 impl Budget {
     /// Pays for `items` that contain `bytes`. Returns `false` if too little is left.
-    pub fn take(&mut self, items: usize, bytes: u64) -> bool {
+    pub(crate) fn take(&mut self, items: usize, bytes: u64) -> bool {
         let left = self.0.checked_sub(items as u64 * ITEM_BYTES + bytes);
         self.0 = left.unwrap_or(0);
         left.is_some()
     }
 
     /// Pays for a key and its value.
-    pub fn take_value(&mut self, key: &Key, value: &Value) -> bool {
+    pub(crate) fn take_value(&mut self, key: &Key, value: &Value) -> bool {
         self.take(1, (key.len() + value.len()) as u64)
     }
 
-    pub fn take_instance(&mut self, instance: &Instance) -> bool {
+    pub(crate) fn take_instance(&mut self, instance: &Instance) -> bool {
         let commands = instance.payload.as_ref().map_or(0, |payload| payload.commands().len());
         // The ballots and the attributes are as large as four commands.
         self.take(4 + commands, instance.bytes())

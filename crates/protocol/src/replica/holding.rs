@@ -35,8 +35,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns the approximate size of the commands that this replica holds back.
-    #[doc(hidden)]
-    pub fn held_bytes(&self) -> u64 {
+    pub(crate) fn held_bytes(&self) -> u64 {
         self.held.bytes()
     }
 

@@ -74,7 +74,7 @@ impl<M: StateMachine> DurableStore<M> {
 
 impl<M: StateMachine> StoredState<M> {
     /// Returns the image of the state.
-    pub fn image(&self) -> ReplicaImage {
+    fn image(&self) -> ReplicaImage {
         let mut image = ReplicaImage::of(&self.durable, Some(self.store.image()));
         image.progress.reserved = self.reserved;
         image
@@ -113,7 +113,10 @@ impl<M: StateMachine> Replica<M> {
 
     /// Returns the replica with this image. It takes the same steps as the original, but collects no
     /// changes for a journal.
-    pub fn from_image(mut options: Options, mut image: ReplicaImage) -> Result<Self, InvalidState> {
+    pub(crate) fn from_image(
+        mut options: Options,
+        mut image: ReplicaImage,
+    ) -> Result<Self, InvalidState> {
         options.journaled = false;
         options.check(&image)?;
         let running = image.running.take();

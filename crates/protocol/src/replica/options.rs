@@ -67,7 +67,7 @@ impl Timeouts {
 
     /// Raises the timeouts so that none ends before a reply over this round trip can arrive.
     #[must_use]
-    pub fn for_round_trip(self, round_trip: Duration) -> Self {
+    pub(crate) fn for_round_trip(self, round_trip: Duration) -> Self {
         let resend = self.resend.max(2 * round_trip);
         let (fast_path, resend_max) = (self.fast_path.max(round_trip), self.resend_max.max(resend));
         Self { fast_path, resend, resend_max, ..self }.patient()
@@ -174,7 +174,7 @@ impl Options {
     }
 
     /// Returns whether the replica measures round-trip times, and adapts its timeouts to them.
-    pub fn measures_round_trips(&self) -> bool {
+    pub(crate) fn measures_round_trips(&self) -> bool {
         self.adaptive_timeouts || self.quorum_order == QuorumOrder::Nearest
     }
 

@@ -32,7 +32,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns the store, with the outcomes of requests, as it survives a crash.
-    pub fn into_store(mut self) -> DurableStore<M> {
+    pub(crate) fn into_store(mut self) -> DurableStore<M> {
         self.store.finish_sweep();
         self.store.requests.close_all();
         self.store

@@ -18,7 +18,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns the next timer and its time.
-    pub fn next_timer(&self) -> Option<(Time, Timer)> {
+    pub(crate) fn next_timer(&self) -> Option<(Time, Timer)> {
         let Self { attempts, recoveries, snapshots, .. } = self;
         let timers = [attempts.next_timer(), recoveries.next_timer(), snapshots.next_timer()];
         timers.into_iter().flatten().min()

@@ -61,7 +61,7 @@ impl<M: StateMachine> Replica<M> {
     /// Returns the changes of the durable state since the last call, for the journal of the host.
     /// Without [`Options::journaled`](crate::replica::Options::journaled), the result is
     /// empty.
-    pub fn take_journal_entry(&mut self) -> JournalEntry {
+    pub(crate) fn take_journal_entry(&mut self) -> JournalEntry {
         let Some(unstored) = &mut self.unstored else { return JournalEntry::default() };
         let installed = unstored.installed.take();
         let has_progress = installed.is_some()

@@ -28,7 +28,7 @@ impl Epoch {
 
 impl ClusterRange {
     /// Whether `next` can follow the epoch of a replica.
-    pub fn successor(self, own: &Membership, next: &Epoch) -> bool {
+    pub(crate) fn successor(self, own: &Membership, next: &Epoch) -> bool {
         next.is_valid()
             && next.number - 1 == own.number()
             && next.previous_size == self.0
@@ -36,7 +36,7 @@ impl ClusterRange {
     }
 
     /// Whether the replica `id` can have this state.
-    pub fn membership(self, id: ReplicaId, own: &Membership) -> bool {
+    pub(crate) fn membership(self, id: ReplicaId, own: &Membership) -> bool {
         let is_seal = |Seal { limit, promised, wanted, vote, decision }: &Seal| {
             self.prefixes(limit)
                 && self.ballot(*promised)

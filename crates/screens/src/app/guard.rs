@@ -48,7 +48,7 @@ pub(crate) struct BeforeLetter {
 impl Guard {
     /// Asks once about a line that began in the panes, if it stops or discards live replicas, or disturbs
     /// other processes.
-    pub fn check(&mut self, line: &Line, cx: &Context) -> Result<(), String> {
+    pub(crate) fn check(&mut self, line: &Line, cx: &Context) -> Result<(), String> {
         let harms_replicas = line.script().is_some_and(|command| match command {
             ScriptCommand::Crash { .. }
             | ScriptCommand::Wipe { .. }

@@ -17,18 +17,18 @@ pub(crate) struct Side {
 
 impl Side {
     /// Whether this side has the cluster or the recording, and not the lessons.
-    pub fn is_home(&self) -> bool {
+    pub(crate) fn is_home(&self) -> bool {
         !self.context.settings.has_lessons
     }
 
     /// Processes reports of the live cluster, which continues out of sight.
-    pub fn on_reports(&mut self, reports: Vec<Report>) {
+    pub(crate) fn on_reports(&mut self, reports: Vec<Report>) {
         self.context.on_reports(reports);
         self.context.sync();
     }
 
     /// Processes the time since the start.
-    pub fn tick(&mut self, now: Duration) {
+    pub(crate) fn tick(&mut self, now: Duration) {
         let ticked = self.context.tick(now);
         self.screens.changes_with(ticked, &self.context);
     }

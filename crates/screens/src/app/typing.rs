@@ -3,7 +3,7 @@
 //! Letters that begin a command continue at the prompt, as a [`word`]. A key whose effect cannot be undone
 //! therefore waits a moment for the next one. A harmful key counts only if it stands alone.
 
-pub mod word;
+pub(crate) mod word;
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::command::UiCommand;
 
 /// The damage that a key does if it was not meant as one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Risk {
+pub(crate) enum Risk {
     /// It changes only what the screen shows.
     None,
     /// It has an effect that lasts, such as a change of the cluster.
@@ -22,7 +22,7 @@ pub enum Risk {
 
 /// A character that has reached the panes.
 #[derive(Clone, Copy, Debug)]
-pub struct Stroke {
+pub(crate) struct Stroke {
     pub character: char,
     pub at: Duration,
     /// The command of the key, if it has one.
@@ -34,7 +34,7 @@ pub struct Stroke {
 
 /// What the monitor must do about a stroke.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StrokeVerdict {
+pub(crate) enum StrokeVerdict {
     /// Execute the command of a key.
     Execute(UiCommand),
     /// Ask whether the user meant this key.
@@ -43,7 +43,7 @@ pub enum StrokeVerdict {
 
 /// The latest strokes.
 #[derive(Clone, Debug, Default)]
-pub struct Typing {
+pub(crate) struct Typing {
     last: Option<Stroke>,
     /// The different letters of the strokes that followed each other without a pause.
     letters: Vec<char>,
@@ -53,13 +53,13 @@ pub struct Typing {
 
 impl Typing {
     /// Whether a key waits.
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         !self.waiting.is_empty()
     }
 
     /// Processes a character that has reached the panes. Returns the verdicts on the keys that have waited,
     /// and on this one unless it waits.
-    pub fn stroke(&mut self, stroke: Stroke) -> (Vec<StrokeVerdict>, Option<StrokeVerdict>) {
+    pub(crate) fn stroke(&mut self, stroke: Stroke) -> (Vec<StrokeVerdict>, Option<StrokeVerdict>) {
         let Stroke { character, at, command, risk, begins_name } = stroke;
         let mut verdicts = self.release_due(at);
         let last = self.last.replace(stroke).filter(|last| at <= last.at + GAP);
@@ -96,12 +96,12 @@ impl Typing {
     }
 
     /// Processes an input that is no character. Releases the keys that wait.
-    pub fn interrupt(&mut self) -> Vec<StrokeVerdict> {
+    pub(crate) fn interrupt(&mut self) -> Vec<StrokeVerdict> {
         std::mem::take(self).waiting.into_iter().map(StrokeVerdict::Execute).collect()
     }
 
     /// Releases the keys that no other has followed.
-    pub fn release_due(&mut self, now: Duration) -> Vec<StrokeVerdict> {
+    pub(crate) fn release_due(&mut self, now: Duration) -> Vec<StrokeVerdict> {
         if self.is_waiting() && self.last.is_some_and(|last| now > last.at + GAP) {
             return self.interrupt();
         }

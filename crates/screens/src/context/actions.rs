@@ -5,7 +5,7 @@ mod branches;
 mod challenge;
 mod clocks;
 mod commands;
-pub mod comparing;
+pub(crate) mod comparing;
 mod demo;
 mod failed_test;
 mod following;
@@ -49,7 +49,7 @@ impl Context {
     }
 
     /// Processes the time since the start. Returns what has changed.
-    pub fn tick(&mut self, now: Duration) -> Ticked {
+    pub(crate) fn tick(&mut self, now: Duration) -> Ticked {
         let passed = self.charts.advance(now);
         self.extend_charts(passed);
         self.run_branch();

@@ -18,7 +18,7 @@ pub(super) struct Addressees {
 
 impl Addressees {
     /// Returns the addressees that exist. `target` receives a proposal that names no replica.
-    pub fn of(command: &ScriptCommand, target: ReplicaId, view: &View) -> Self {
+    pub(crate) fn of(command: &ScriptCommand, target: ReplicaId, view: &View) -> Self {
         let exists = |id: &ReplicaId| id.index() < view.replicas.len();
         let proposer = proposer(command, target).filter(exists);
         let receivers = match messages(command) {

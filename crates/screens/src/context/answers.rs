@@ -58,30 +58,30 @@ struct Results {
 
 impl Answers {
     /// Begins the results of another input.
-    pub fn begin(&mut self) {
+    pub(crate) fn begin(&mut self) {
         self.results = Results::default();
     }
 
     /// Whether no proposal has been answered.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         !self.has_answered
     }
 
     /// Keeps an answer beyond the next input.
-    pub fn remember(&mut self, source: Source, text: String) {
+    pub(crate) fn remember(&mut self, source: Source, text: String) {
         self.recent.push_front(RecentAnswer { source, text, since: None });
         self.recent.truncate(RECENT_MAX);
         self.has_answered = true;
     }
 
     /// Forgets the answers that are no longer recent. Returns whether there were any.
-    pub fn tick(&mut self, now: Duration) -> bool {
+    pub(crate) fn tick(&mut self, now: Duration) -> bool {
         let count = self.recent.len();
         self.recent.retain_mut(|answer| now < *answer.since.get_or_insert(now) + RECENT_FOR);
         self.recent.len() < count
     }
 
-    pub fn add(&mut self, text: String, kind: ResultKind) {
+    pub(crate) fn add(&mut self, text: String, kind: ResultKind) {
         let Results { said, omitted, .. } = &mut self.results;
         // `settle` repeats the answers.
         if kind == ResultKind::Remark && said.iter().any(|earlier| earlier.text == text) {
@@ -96,16 +96,16 @@ impl Answers {
         }
     }
 
-    pub fn add_error(&mut self, sentence: String) {
+    pub(crate) fn add_error(&mut self, sentence: String) {
         self.results.error = Some(sentence);
     }
 
     /// Forgets the error about a command.
-    pub fn withdraw_error(&mut self, command: &str) {
+    pub(crate) fn withdraw_error(&mut self, command: &str) {
         self.results.error.take_if(|error| error.starts_with(&format!("{command}:")));
     }
 
-    pub fn add_output(&mut self, title: String, lines: Vec<String>) {
+    pub(crate) fn add_output(&mut self, title: String, lines: Vec<String>) {
         let outputs = &mut self.results.outputs;
         outputs.push_back((title, lines));
         if outputs.len() > OUTPUTS_MAX {
@@ -120,14 +120,14 @@ impl Answers {
     }
 
     /// Whether the results of one line are too many for a message.
-    pub fn overflow(&self) -> bool {
+    pub(crate) fn overflow(&self) -> bool {
         let said = &self.results.said;
         said.len() > 1
             && said.iter().map(|said| text::width(&said.text) + 2).sum::<usize>() > ONE_LINE
     }
 
     /// Returns the results of one line as a message, or the last one if they overflow.
-    pub fn message(&self) -> (String, Severity) {
+    pub(crate) fn message(&self) -> (String, Severity) {
         let mut lines = self.lines();
         if self.overflow() {
             lines.drain(..lines.len() - 1);
@@ -143,7 +143,7 @@ impl Answers {
     }
 
     /// Returns the title and the lines of the window for all that is too long for a message.
-    pub fn window(&self) -> Option<(String, Vec<String>)> {
+    pub(crate) fn window(&self) -> Option<(String, Vec<String>)> {
         let answers = self.overflow().then(|| ("answers".to_owned(), self.lines()));
         let outputs = self.results.outputs.iter().cloned().chain(answers);
         outputs.reduce(|(title, mut lines), (next_title, next_lines)| {
@@ -154,7 +154,7 @@ impl Answers {
     }
 
     /// Returns the recent answers of a cluster that a message does not contain, the newest first.
-    pub fn beside<'a>(
+    pub(crate) fn beside<'a>(
         &'a self,
         source: Source,
         message: &'a str,

@@ -39,7 +39,7 @@ pub(crate) struct ActiveChallenge {
 }
 
 impl ActiveChallenge {
-    pub fn new(name: String, challenge: Challenge) -> Result<Self, LessonError> {
+    pub(crate) fn new(name: String, challenge: Challenge) -> Result<Self, LessonError> {
         let start = Attempt::new(challenge)?;
         Ok(Self {
             name,
@@ -56,17 +56,17 @@ impl ActiveChallenge {
         })
     }
 
-    pub fn challenge(&self) -> &Challenge {
+    pub(crate) fn challenge(&self) -> &Challenge {
         self.start.challenge()
     }
 
     /// Returns the number of steps before the first move.
-    pub fn first_move(&self) -> u64 {
+    pub(crate) fn first_move(&self) -> u64 {
         self.start.view().log.len()
     }
 
     /// Follows the displayed position. Returns whether it is a new one.
-    pub fn judge(&mut self, timeline: &Timeline) -> bool {
+    pub(crate) fn judge(&mut self, timeline: &Timeline) -> bool {
         let position = timeline.position();
         self.shows_solution = timeline.solution == Some(position.0);
         let is_new = self.judged.replace(position) != Some(position);
@@ -78,34 +78,34 @@ impl ActiveChallenge {
     }
 
     /// Returns to the rules of the challenge, on a new cluster.
-    pub fn reopen(&mut self) {
+    pub(crate) fn reopen(&mut self) {
         self.rescue = None;
         self.judged = None;
         self.shows_solution = false;
     }
 
     /// Whether the screen shows the author's solution.
-    pub fn shows_solution(&self) -> bool {
+    pub(crate) fn shows_solution(&self) -> bool {
         self.shows_solution
     }
 
     /// Whether the screen shows the user's own moves.
-    pub fn shows_own_moves(&self) -> bool {
+    pub(crate) fn shows_own_moves(&self) -> bool {
         self.rescue.is_none() && !self.shows_solution()
     }
 
     /// Returns the attempt, if it is solved at the displayed position.
-    pub fn win(&self) -> Option<&Attempt> {
+    pub(crate) fn win(&self) -> Option<&Attempt> {
         self.shown.as_ref().ok().filter(|attempt| attempt.is_solved())
     }
 
     /// Whether a move with this command is possible, such as `drop` or `wake R1`.
-    pub fn is_possible(&self, words: &str) -> bool {
+    pub(crate) fn is_possible(&self, words: &str) -> bool {
         self.possible.iter().any(|line| line.starts_with(words))
     }
 
     /// Whether the rules leave no use for a command.
-    pub fn excludes(
+    pub(crate) fn excludes(
         &self,
         command: UiCommand,
         timeline: &Timeline,
@@ -136,7 +136,7 @@ impl ActiveChallenge {
         }
     }
 
-    pub fn onward(&self) -> Onward {
+    pub(crate) fn onward(&self) -> Onward {
         match self.win() {
             _ if self.rescue.is_some() => Onward::NextChallenge,
             Some(_) if self.challenge().removed_rule().is_some() => Onward::RealRule,

@@ -16,7 +16,7 @@ pub(crate) struct ChartClock {
 
 impl ChartClock {
     /// Returns the time that has passed since the last call.
-    pub fn advance(&mut self, now: Duration) -> Duration {
+    pub(crate) fn advance(&mut self, now: Duration) -> Duration {
         let passed = now.saturating_sub(self.until.unwrap_or(now));
         self.until = self.until.max(Some(now));
         passed

@@ -37,12 +37,12 @@ pub enum PropertyStatus {
 
 impl Checks {
     /// Creates the checks for a cluster without events.
-    pub fn new(config: &ClusterConfig) -> Self {
+    pub(crate) fn new(config: &ClusterConfig) -> Self {
         Self { run: RunChecker::new(config), reported: 0, finished_at: 0, finished_when: None }
     }
 
     /// Checks the run in `view` from the start, unless it is too long or truncated.
-    pub fn restart(&mut self, view: &View) {
+    pub(crate) fn restart(&mut self, view: &View) {
         if view.log.len() > STEPS_MAX || view.log.truncated() > 0 {
             return self.run.stop();
         }
@@ -51,23 +51,23 @@ impl Checks {
     }
 
     /// Checks a step.
-    pub fn step(&mut self, step: &Step) {
+    pub(crate) fn step(&mut self, step: &Step) {
         self.run.step(step);
     }
 
     /// Checks an event of a live cluster.
-    pub fn event(&mut self, event: &ClusterEvent) {
+    pub(crate) fn event(&mut self, event: &ClusterEvent) {
         self.run.event(event);
     }
 
     /// Returns whether the checks of decisions continue, although the others have stopped.
-    pub fn is_partial(&self) -> bool {
+    pub(crate) fn is_partial(&self) -> bool {
         self.run.decisions().is_some()
     }
 
     /// Runs the expensive checks if they are due and the run is short enough. Returns whether they
     /// ran.
-    pub fn tick(&mut self, now: Duration) -> bool {
+    pub(crate) fn tick(&mut self, now: Duration) -> bool {
         if self.checked().is_some() {
             return false;
         }
@@ -84,7 +84,7 @@ impl Checks {
     }
 
     /// Returns the first unreported violation with its index, and marks all violations as reported.
-    pub fn next_unreported(&mut self) -> Option<(usize, Violation)> {
+    pub(crate) fn next_unreported(&mut self) -> Option<(usize, Violation)> {
         let index = self.reported;
         let first = self.violations().get(index).cloned();
         self.reported = self.violations().len();
@@ -92,7 +92,7 @@ impl Checks {
     }
 
     /// Returns how many steps were checked, if the monitor skipped later ones.
-    pub fn checked(&self) -> Option<u64> {
+    pub(crate) fn checked(&self) -> Option<u64> {
         self.run.complete().skipped_from().map(|step| step.saturating_sub(1))
     }
 
@@ -102,7 +102,7 @@ impl Checks {
     }
 
     /// Returns the violations of one property.
-    pub fn violations_of(&self, property: Property) -> impl Iterator<Item = &Violation> {
+    pub(crate) fn violations_of(&self, property: Property) -> impl Iterator<Item = &Violation> {
         self.violations().iter().filter(move |violation| violation.property == property)
     }
 

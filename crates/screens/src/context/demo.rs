@@ -13,7 +13,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The state of the demo.
 #[derive(Clone, Debug, Default)]
-pub struct Demo {
+pub(crate) struct Demo {
     /// The scene, and the time of its start. `None` before the first.
     scene: Option<(DemoScene, Duration)>,
     /// The number of completed rounds of all scenes.
@@ -46,7 +46,7 @@ pub(super) struct Cue {
 
 impl Demo {
     /// Whether its sentences are about the instance of the crashed leader, which then stays the subject.
-    pub fn tells_recovery(&self) -> bool {
+    pub(crate) fn tells_recovery(&self) -> bool {
         matches!(self.scene, Some((DemoScene::Crash(Some(_)) | DemoScene::Recovery, _)))
     }
 

@@ -34,7 +34,7 @@ impl StoreDigests {
     /// Updates the digests of small stores. `switches` is the number of switches between clusters so
     /// far: the digests of another cluster are discarded. This takes as long as a frame, so only a visible
     /// pane calls it.
-    pub fn sync(&mut self, view: &View, switches: u64) {
+    pub(crate) fn sync(&mut self, view: &View, switches: u64) {
         self.are_unknown = view.config.external;
         self.outsiders =
             view.ids().filter(|id| !view.replica(*id).membership.is_member()).collect();
@@ -52,7 +52,7 @@ impl StoreDigests {
 
     /// Updates the digests of all stores, at most once a second. Returns whether a digest has
     /// changed.
-    pub fn tick(&mut self, view: &View, now: Duration) -> bool {
+    pub(crate) fn tick(&mut self, view: &View, now: Duration) -> bool {
         let version = view.replicas.iter().map(store_version).sum();
         let is_changing = std::mem::replace(&mut self.ticked_at, version) != version;
         let is_costly = is_changing && self.keys.len() > MANY_KEYS;
@@ -81,12 +81,12 @@ impl StoreDigests {
     }
 
     /// Returns a number that changes with the keys.
-    pub fn keys_at(&self) -> u64 {
+    pub(crate) fn keys_at(&self) -> u64 {
         self.keys_at
     }
 
     /// Returns the keys of all stores, in order.
-    pub fn keys(&self) -> &[Key] {
+    pub(crate) fn keys(&self) -> &[Key] {
         &self.keys
     }
 
@@ -105,7 +105,7 @@ impl StoreDigests {
     }
 
     /// Returns the digest of a replica's store: `?` if it is unknown, None if it is empty.
-    pub fn of(&self, replica: ReplicaId) -> Option<String> {
+    pub(crate) fn of(&self, replica: ReplicaId) -> Option<String> {
         if self.are_unknown || self.omitted > 0 {
             return Some("?".to_owned());
         }
@@ -114,12 +114,12 @@ impl StoreDigests {
     }
 
     /// Returns the most keys that the monitor lacks of one store. It cannot compare such stores.
-    pub fn omitted(&self) -> u64 {
+    pub(crate) fn omitted(&self) -> u64 {
         self.omitted
     }
 
     /// Whether the stores of all members are equal.
-    pub fn all_equal(&self) -> bool {
+    pub(crate) fn all_equal(&self) -> bool {
         let members = ReplicaSet::all(self.known.len()).without(self.outsiders);
         let mut digests = members.iter().map(|id| self.known[id.index()].1);
         digests.next().is_none_or(|first| digests.all(|it| it == first))

@@ -18,7 +18,7 @@ pub(super) struct Doubt {
 
 impl Doubt {
     /// Says what has become of the command. `None` while that is open.
-    pub fn fate(&self, view: &View) -> Option<String> {
+    pub(crate) fn fate(&self, view: &View) -> Option<String> {
         let Self { name, instance, .. } = self;
         let known = view.best_known(*instance)?;
         if known.phase.is_committed() && known.payload == Payload::Noop {

@@ -17,7 +17,7 @@ pub struct HeldMessages {
 
 impl HeldMessages {
     /// Counts the messages again if the view has changed.
-    pub fn sync(&mut self, view: &View) {
+    pub(crate) fn sync(&mut self, view: &View) {
         if self.version == Some(view.version) {
             return;
         }
@@ -33,12 +33,12 @@ impl HeldMessages {
     }
 
     /// Returns the number of held messages to a replica.
-    pub fn to(&self, replica: ReplicaId) -> u64 {
+    pub(crate) fn to(&self, replica: ReplicaId) -> u64 {
         self.by_receiver.get(replica.index()).copied().unwrap_or(0)
     }
 
     /// Returns the number of held messages on a link.
-    pub fn on(&self, link: LinkId) -> u64 {
+    pub(crate) fn on(&self, link: LinkId) -> u64 {
         self.by_link.get(&link).copied().unwrap_or(0)
     }
 }

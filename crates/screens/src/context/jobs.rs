@@ -37,7 +37,7 @@ impl Jobs {
 
 /// A background job.
 #[derive(Debug)]
-pub enum BackgroundJob {
+pub(crate) enum BackgroundJob {
     /// Replays a branch to a distant position.
     Seek(Box<Seek>, AfterSeek),
     /// Replays a branch with one change, as a new branch.
@@ -66,7 +66,7 @@ impl BackgroundJob {
 
 /// The action after a seek.
 #[derive(Clone, Debug)]
-pub enum AfterSeek {
+pub(crate) enum AfterSeek {
     /// Show the position.
     Show,
     /// Execute the command that needed the position.
@@ -75,7 +75,7 @@ pub enum AfterSeek {
 
 /// The continuation of a branch until it is idle or reaches a goal.
 #[derive(Clone, Debug)]
-pub struct BranchAdvance {
+pub(crate) struct BranchAdvance {
     /// The command, as the title of its output.
     pub title: String,
     /// The output of the command, shown at the end.

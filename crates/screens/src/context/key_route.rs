@@ -39,11 +39,7 @@ pub(crate) const END_OF_INPUT: KeyPress = ctrl('d');
 
 impl KeyRoute {
     /// Returns the command of a key, if the window above the prompt gets it.
-    pub fn window_command(
-        &self,
-        event: &KeyEvent,
-        settings: &MonitorSettings,
-    ) -> Option<UiCommand> {
+    fn window_command(&self, event: &KeyEvent, settings: &MonitorSettings) -> Option<UiCommand> {
         let window = self.window?;
         let key = KeyPress::pressed(event)?;
         let command = settings.command(key, &[window.context, KeyContext::Output])?;
@@ -57,14 +53,14 @@ impl KeyRoute {
     }
 
     /// Whether a character acts as a key, and is not typed into a text field.
-    pub fn is_key(&self, event: &KeyEvent, settings: &MonitorSettings) -> bool {
+    pub(crate) fn is_key(&self, event: &KeyEvent, settings: &MonitorSettings) -> bool {
         matches!(self.holder, KeyHolder::Other(context) if !context.is_typed_in())
             || self.window_command(event, settings).is_some()
             || self.reaches_panes(event, settings)
     }
 
     /// Whether a key acts on the panes.
-    pub fn reaches_panes(&self, event: &KeyEvent, settings: &MonitorSettings) -> bool {
+    fn reaches_panes(&self, event: &KeyEvent, settings: &MonitorSettings) -> bool {
         if self.holder != KeyHolder::EmptyPrompt {
             return self.holder == KeyHolder::Panes;
         }
@@ -82,7 +78,11 @@ impl KeyRoute {
     }
 
     /// Returns the command of a key.
-    pub fn command(&self, event: &KeyEvent, settings: &MonitorSettings) -> Option<UiCommand> {
+    pub(crate) fn command(
+        &self,
+        event: &KeyEvent,
+        settings: &MonitorSettings,
+    ) -> Option<UiCommand> {
         let key = KeyPress::pressed(event)?;
         if let Some(command) = self.window_command(event, settings) {
             return Some(command);
@@ -126,7 +126,7 @@ impl KeyRoute {
 
     /// Returns the keys that execute a command now. At the prompt, the first may be the key that leaves it.
     /// Empty if there are none.
-    pub fn keys_for(&self, command: UiCommand, settings: &MonitorSettings) -> Vec<KeyPress> {
+    pub(crate) fn keys_for(&self, command: UiCommand, settings: &MonitorSettings) -> Vec<KeyPress> {
         if let Some(key) = self.key_for(command, settings) {
             return vec![key];
         }
@@ -144,19 +144,27 @@ impl KeyRoute {
     }
 
     /// Returns the route after the user has left the prompt.
-    pub fn in_panes(&self) -> Self {
+    pub(crate) fn in_panes(&self) -> Self {
         Self { holder: KeyHolder::Panes, panes: self.panes.clone(), window: None }
     }
 
     /// Returns the single key that executes a command now.
-    pub fn key_for(&self, command: UiCommand, settings: &MonitorSettings) -> Option<KeyPress> {
+    pub(crate) fn key_for(
+        &self,
+        command: UiCommand,
+        settings: &MonitorSettings,
+    ) -> Option<KeyPress> {
         let keys = self.all_keys_for(command, settings).into_iter();
         // The documents begin each command with a colon, and not every keyboard has function keys.
         keys.min_by_key(|key| (*key != char(':'), matches!(key.event().code, KeyCode::F(_))))
     }
 
     /// Returns each key that executes a command now.
-    pub fn all_keys_for(&self, command: UiCommand, settings: &MonitorSettings) -> Vec<KeyPress> {
+    pub(crate) fn all_keys_for(
+        &self,
+        command: UiCommand,
+        settings: &MonitorSettings,
+    ) -> Vec<KeyPress> {
         let own = match self.holder {
             KeyHolder::Panes => None,
             KeyHolder::EmptyPrompt => Some(KeyContext::Prompt),

@@ -38,7 +38,7 @@ pub(crate) enum Quiz {
 
 impl StepFilm {
     /// Plans the steps of a run from a position on, and stands at their end.
-    pub fn new(start: u64, result: SimulatedCluster) -> Self {
+    pub(crate) fn new(start: u64, result: SimulatedCluster) -> Self {
         let log = &result.view().log;
         let start = if log.len() > RUN_MAX { log.len() } else { start.max(log.truncated()) };
         let mut times: Vec<f64> = Vec::new();
@@ -65,17 +65,17 @@ impl StepFilm {
         Self { start, result, times, departures, arrivals, now: f64::INFINITY }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.times.is_empty()
     }
 
     /// Whether a message is sent or delivered in this film.
-    pub fn moves(&self, id: MessageId) -> bool {
+    pub(crate) fn moves(&self, id: MessageId) -> bool {
         self.departures.contains_key(&id) || self.arrivals.contains_key(&id)
     }
 
     /// Returns the instance that the film is about: its last new one, or else that of its last message.
-    pub fn subject(&self) -> Option<InstanceId> {
+    pub(crate) fn subject(&self) -> Option<InstanceId> {
         let entries = || self.result.view().log.iter().rev().take(self.times.len());
         let proposed = entries().find_map(|entry| proposed_instance(entry));
         proposed.or_else(|| entries().find_map(|entry| instance_of(entry)))
@@ -86,23 +86,23 @@ impl StepFilm {
         self.times.last().map_or(0.0, |last| last + PAUSE)
     }
 
-    pub fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         self.now >= self.length()
     }
 
     /// Lets real time pass. A long film runs faster.
-    pub fn advance(&mut self, elapsed: Duration) {
+    pub(crate) fn advance(&mut self, elapsed: Duration) {
         let hop = HOP.as_secs_f64().min(FILM_MAX.as_secs_f64() / self.length());
         self.now += elapsed.as_secs_f64() / hop;
     }
 
     /// Returns the position of the run at the time of the picture.
-    pub fn position(&self) -> u64 {
+    pub(crate) fn position(&self) -> u64 {
         self.start + self.times.partition_point(|time| *time <= self.now) as u64
     }
 
     /// Follows the user to another position.
-    pub fn follow(&mut self, at: u64) {
+    pub(crate) fn follow(&mut self, at: u64) {
         if self.position() != at {
             let next = (self.start..).zip(&self.times).find(|(own, _)| *own == at);
             // The message of the next step is about to arrive.
@@ -111,7 +111,7 @@ impl StepFilm {
     }
 
     /// Returns the share of its link that lies behind a message. It waits at `gate` until its delivery is near.
-    pub fn along(&self, flight: &Flight, gate: f64) -> f64 {
+    pub(crate) fn along(&self, flight: &Flight, gate: f64) -> f64 {
         let id = &flight.envelope.id;
         let outward = self.departures.get(id).map_or(gate, |time| gate.min(self.now - time));
         let inward = self.arrivals.get(id).map_or(0.0, |time| 1.0 - (time - self.now));

@@ -24,13 +24,13 @@ impl Neighbourhood {
     }
 
     /// Increases or decreases the depth by one level.
-    pub fn change_depth(&mut self, increase: bool) {
+    pub(crate) fn change_depth(&mut self, increase: bool) {
         let depth = if increase { self.depth() + 1 } else { self.depth().saturating_sub(1) };
         self.depth = Some(depth.min(ZOOM_MAX));
     }
 
     /// Returns the depth. With a higher one, the picture has more instances and shorter labels.
-    pub fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         self.depth.unwrap_or(ZOOM)
     }
 
@@ -42,6 +42,10 @@ impl Neighbourhood {
 
 /// Returns the observer, the replica whose local state of an instance is shown: `chosen`, or by
 /// default the replica that knows most about the instance.
-pub fn observer(view: &View, instance: InstanceId, chosen: Option<ReplicaId>) -> Option<ReplicaId> {
+pub(crate) fn observer(
+    view: &View,
+    instance: InstanceId,
+    chosen: Option<ReplicaId>,
+) -> Option<ReplicaId> {
     chosen.or_else(|| view.best_informed(instance))
 }

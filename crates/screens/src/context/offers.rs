@@ -12,19 +12,19 @@ pub(crate) struct DrawnOffers(Box<Mutex<Vec<Offer>>>);
 
 impl DrawnOffers {
     /// Registers an offer that these cells show.
-    pub fn add(&self, offer: Offer, area: Rect) {
+    pub(crate) fn add(&self, offer: Offer, area: Rect) {
         if !area.is_empty() {
             self.list().push(Offer { area, ..offer });
         }
     }
 
     /// Removes the offers that something else is drawn over.
-    pub fn cover(&self, area: Rect) {
+    pub(crate) fn cover(&self, area: Rect) {
         self.list().retain(|offer| !offer.area.intersects(area));
     }
 
     /// Removes all offers, and returns them.
-    pub fn take(&self) -> Vec<Offer> {
+    pub(crate) fn take(&self) -> Vec<Offer> {
         std::mem::take(&mut self.list())
     }
 

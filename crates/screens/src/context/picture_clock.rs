@@ -10,7 +10,7 @@ pub(super) struct PictureClock {
 }
 
 impl PictureClock {
-    pub fn set_frozen(&mut self, is_frozen: bool, now: Duration) {
+    pub(crate) fn set_frozen(&mut self, is_frozen: bool, now: Duration) {
         if is_frozen {
             self.frozen_since.get_or_insert(now);
         } else if let Some(since) = self.frozen_since.take() {
@@ -19,7 +19,7 @@ impl PictureClock {
     }
 
     /// Returns its time at a time of the screen.
-    pub fn at(self, now: Duration) -> Duration {
+    pub(crate) fn at(self, now: Duration) -> Duration {
         self.frozen_since.unwrap_or(now).saturating_sub(self.skipped)
     }
 }

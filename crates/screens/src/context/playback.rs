@@ -66,7 +66,7 @@ impl Playback {
     }
 
     /// Records that the user pressed another key than one for steps.
-    pub fn release_step_key(&mut self) {
+    pub(crate) fn release_step_key(&mut self) {
         self.reached_end = None;
     }
 

@@ -38,7 +38,7 @@ pub(crate) struct Player<'a> {
 
 impl<'a> Player<'a> {
     /// Whether the screen goes on by itself.
-    pub fn is_playing(&self) -> bool {
+    pub(crate) fn is_playing(&self) -> bool {
         self.playback.on || self.waits.is_running
     }
 
@@ -62,7 +62,7 @@ impl<'a> Player<'a> {
     }
 
     /// Returns what the key for a step triggers: the oldest message, or else a timer.
-    pub fn next_input(&self) -> Option<PendingInput> {
+    pub(crate) fn next_input(&self) -> Option<PendingInput> {
         match steppable(self.waits.view).next().or_else(|| self.next_delayed()) {
             Some(flight) => Some(PendingInput::Deliver(flight.envelope.id)),
             None => self.waits.next_timer().map(PendingInput::Wake),
@@ -80,7 +80,7 @@ impl<'a> Player<'a> {
     }
 
     /// Whether the speed is the time of a message, and not a rate of steps.
-    pub fn is_speed_of_cluster(&self) -> bool {
+    pub(crate) fn is_speed_of_cluster(&self) -> bool {
         let conditions = &self.waits.view.conditions;
         let only_steps = !self.is_live || conditions.paused && conditions.slow.is_off();
         self.ahead == Ahead::Time && !self.playback.on && (self.has_real_time || !only_steps)

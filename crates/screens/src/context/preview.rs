@@ -31,7 +31,7 @@ impl Preview {
 
     /// Takes the result of a request. Returns false if the request belongs to another part of the
     /// screen.
-    pub fn take(&mut self, request: u64, output: &ScriptResult) -> bool {
+    pub(crate) fn take(&mut self, request: u64, output: &ScriptResult) -> bool {
         if let Some(index) = self.stale.iter().position(|stale| *stale == request) {
             self.stale.swap_remove(index);
             return true;
@@ -46,13 +46,13 @@ impl Preview {
     }
 
     /// Discards the prediction, because the cluster may have changed.
-    pub fn forget(&mut self) {
+    pub(crate) fn forget(&mut self) {
         self.answer = None;
     }
 
     /// Discards the prediction and ignores the pending request, after the view has switched to
     /// another cluster.
-    pub fn forget_all(&mut self) {
+    pub(crate) fn forget_all(&mut self) {
         self.answer = None;
         self.stale.extend(self.pending.take().map(|(request, _)| request));
     }

@@ -70,7 +70,7 @@ pub(crate) struct Answered {
 
 impl Submission {
     /// Returns the proposals of a command, if it has any.
-    pub fn of(command: &ScriptCommand) -> Option<Self> {
+    pub(crate) fn of(command: &ScriptCommand) -> Option<Self> {
         let of_part = |part: &BatchWord| match part {
             BatchWord::Operation(proposal) => Some(proposal.clone()),
             BatchWord::At(_) => None,
@@ -210,7 +210,7 @@ impl Proposals {
     }
 
     /// Returns the new answers. `view` is that of the live cluster.
-    pub fn take_answers(&mut self, view: &View) -> Vec<Answered> {
+    pub(crate) fn take_answers(&mut self, view: &View) -> Vec<Answered> {
         let mut answers = mem::take(&mut self.answered);
         find_proposals(&mut answers, view);
         answers
@@ -223,23 +223,23 @@ impl Proposals {
     }
 
     /// Whether a proposal has neither a step nor an answer yet.
-    pub fn lacks_step(&self) -> bool {
+    pub(crate) fn lacks_step(&self) -> bool {
         self.submissions.values().any(Submission::lacks_step)
     }
 
-    pub fn open(&self) -> impl Iterator<Item = &Proposal> {
+    pub(crate) fn open(&self) -> impl Iterator<Item = &Proposal> {
         self.open.values()
     }
 
     /// Returns the oldest open proposal, and the number of all.
-    pub fn oldest(&self) -> Option<(&RequestId, &Proposal, usize)> {
+    pub(crate) fn oldest(&self) -> Option<(&RequestId, &Proposal, usize)> {
         let (request, proposal) = self.open.iter().min_by_key(|(_, proposal)| proposal.number)?;
         let count = self.submissions.values().map(|own| own.open.min(own.unanswered)).sum();
         Some((request, proposal, count))
     }
 
     /// Marks all open proposals as overdue, or takes that back.
-    pub fn set_overdue(&mut self, is_overdue: bool) {
+    pub(crate) fn set_overdue(&mut self, is_overdue: bool) {
         for proposal in self.open.values_mut() {
             if is_overdue {
                 proposal.progress = Progress::Overdue;
@@ -252,12 +252,12 @@ impl Proposals {
 
 impl Answered {
     /// Returns an answer to a proposal that the record lacks, such as one in a branch.
-    pub fn unknown(answer: ProposalResult) -> Self {
+    pub(crate) fn unknown(answer: ProposalResult) -> Self {
         Self { answer, number: None, operation: None, instance: None }
     }
 
     /// Returns the operation, or else the ID of the request.
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         self.operation.as_ref().map_or_else(|| self.answer.request.to_string(), ToString::to_string)
     }
 }

@@ -107,7 +107,7 @@ impl PendingCommands {
     }
 
     /// Returns the command that keeps the cluster busy, and how many commands wait behind it.
-    pub fn busy_with(&self) -> Option<(&str, usize)> {
+    pub(crate) fn busy_with(&self) -> Option<(&str, usize)> {
         let (_, command) =
             self.pending.first_key_value().filter(|_| self.busy && self.is_busy())?;
         Some((&command.line, self.pending.len() - 1))

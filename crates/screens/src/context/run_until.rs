@@ -6,7 +6,7 @@ use epaxos_core::timeline::goal::Goal;
 
 /// A run of the live cluster until it reaches a goal.
 #[derive(Clone, Debug)]
-pub struct RunUntil {
+pub(crate) struct RunUntil {
     pub(super) goal: Goal,
     /// The command that removes the breakpoint for the goal. None if the user had already set this
     /// breakpoint.

@@ -101,7 +101,7 @@ impl Selection {
     }
 
     /// Selects an instance for the program, not for the user.
-    pub fn select_for_program(&mut self, instance: InstanceId) {
+    pub(crate) fn select_for_program(&mut self, instance: InstanceId) {
         let followed = self.follow || self.follow_suspended;
         self.select(instance);
         self.follow_suspended = followed;
@@ -170,7 +170,7 @@ impl Selection {
     }
 
     /// Returns the selected message, if it is in flight.
-    pub fn flight<'a>(&self, view: &'a View) -> Option<&'a Flight> {
+    pub(crate) fn flight<'a>(&self, view: &'a View) -> Option<&'a Flight> {
         match self.event? {
             SelectedEvent::Entry(_) => None,
             SelectedEvent::Message(id) => view.in_flight.get(id),
@@ -179,7 +179,7 @@ impl Selection {
 
     /// Finds the replica that has executed the most. If several replicas have executed equally many,
     /// the current one stays, so that the lists do not jump.
-    pub fn sync(&mut self, view: &View) {
+    pub(crate) fn sync(&mut self, view: &View) {
         self.fit(view);
         let executed = |id: ReplicaId| view.replica(id).progress();
         let furthest = view.furthest();
@@ -206,7 +206,7 @@ impl Selection {
 
     /// Returns the items of the selected event, for commands that name none. The replica is the one
     /// at which the event happened, or the receiver of a message in flight.
-    pub fn event_item(&self, view: &View) -> FocusedItem {
+    pub(crate) fn event_item(&self, view: &View) -> FocusedItem {
         let entry = self.entry(view);
         let receiver = self.flight(view).map(|flight| flight.envelope.to);
         FocusedItem {
@@ -218,7 +218,7 @@ impl Selection {
 
     /// Returns the selected event as text: a message in flight, or a log entry with its effects, as
     /// in the trace.
-    pub fn event_text(&self, view: &View) -> Option<String> {
+    pub(crate) fn event_text(&self, view: &View) -> Option<String> {
         if let Some(flight) = self.flight(view) {
             return Some(flight.envelope.to_string());
         }

@@ -112,7 +112,7 @@ impl MonitorSettings {
     }
 
     /// Returns the index of the lesson with this number or name, as the list has it.
-    pub fn find_lesson(&self, word: &str) -> Option<usize> {
+    pub(crate) fn find_lesson(&self, word: &str) -> Option<usize> {
         let count = BUILT_IN.len() + self.own_lessons.len();
         let numbered = word.parse().ok().filter(|number| (1..=count).contains(number));
         let own = position_of(&self.own_lessons, word);
@@ -135,7 +135,7 @@ impl MonitorSettings {
 
     /// Returns the command of a key in the first of `contexts` that binds it. On a keyboard with
     /// another script, the position of the key counts, not the character.
-    pub fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
+    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
         let english = || key.in_english(&self.keyboard);
         let bound = self.keys.command(key, contexts);
         bound.or_else(|| self.keys.command(english()?, contexts))

@@ -26,20 +26,20 @@ pub(crate) enum Showing {
 
 impl Showing {
     /// Whether commands go to the live cluster. All others are simulated.
-    pub fn is_live(self) -> bool {
+    pub(crate) fn is_live(self) -> bool {
         matches!(self, Self::Live | Self::Demo)
     }
 
-    pub fn is_lesson(self) -> bool {
+    pub(crate) fn is_lesson(self) -> bool {
         matches!(self, Self::Lesson(_))
     }
 
-    pub fn is_of_challenge(self) -> bool {
+    pub(crate) fn is_of_challenge(self) -> bool {
         matches!(self, Self::Challenge | Self::Solution)
     }
 
     /// Returns what a lesson still asks. On the user's own branch, the panes hide nothing.
-    pub fn quiz(self) -> Quiz {
+    pub(crate) fn quiz(self) -> Quiz {
         match self {
             Self::Lesson(quiz) => quiz,
             _ => Quiz::Over,
@@ -47,7 +47,7 @@ impl Showing {
     }
 
     /// Says why nothing follows the displayed step.
-    pub fn end(self) -> &'static str {
+    pub(crate) fn end(self) -> &'static str {
         match self {
             Self::Challenge | Self::Solution => "this is the end of the solution",
             // Only the branch of a lesson ends. The user's own ones go on.

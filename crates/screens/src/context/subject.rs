@@ -35,12 +35,12 @@ pub(crate) struct Subject {
 impl Subject {
     /// Returns the story of the selected instance. `None` while the user steps, since each step then has a
     /// sentence of its own.
-    pub fn story(&self) -> Option<&Story> {
+    pub(crate) fn story(&self) -> Option<&Story> {
         self.story.as_ref()
     }
 
     /// Returns the sentences of the story, each with whether it gives a reason. An obstacle comes last.
-    pub fn story_lines(&self) -> Vec<(&str, bool)> {
+    pub(crate) fn story_lines(&self) -> Vec<(&str, bool)> {
         let told = self.story().into_iter().flat_map(|story| &story.lines);
         let obstacle = self.obstacle.as_deref().map(|text| (text, true));
         told.map(|line| (line.text.as_str(), line.is_reason)).chain(obstacle).collect()
@@ -48,7 +48,7 @@ impl Subject {
 
     /// Returns the commands whose conflict with a batch gives it its name, as in the story: those of the
     /// rival for the selected instance, and those of the selected instance for all others.
-    pub fn counterpart<'a>(
+    pub(crate) fn counterpart<'a>(
         &self,
         id: InstanceId,
         selected: Option<InstanceId>,
@@ -59,7 +59,7 @@ impl Subject {
     }
 
     /// Forgets the story.
-    pub fn rest(&mut self, view: &View) {
+    pub(crate) fn rest(&mut self, view: &View) {
         *self = Self {
             awaits_proposal: self.awaits_proposal,
             unread: view.log.len(),
@@ -68,7 +68,7 @@ impl Subject {
     }
 
     /// Brings the story of an instance up to date. Returns whether it has changed.
-    pub fn tell(&mut self, view: &View, id: Option<InstanceId>, now: Duration) -> bool {
+    pub(crate) fn tell(&mut self, view: &View, id: Option<InstanceId>, now: Duration) -> bool {
         let before = self.extent();
         let is_stale = std::mem::replace(&mut self.version, view.version) != view.version;
         match self.story.as_mut().filter(|story| Some(story.id) == id) {
@@ -103,7 +103,7 @@ impl Subject {
     }
 
     /// Returns the next subject, if the present one has been read and another one is worth telling.
-    pub fn successor(&self, view: &View, now: Duration) -> Option<InstanceId> {
+    pub(crate) fn successor(&self, view: &View, now: Duration) -> Option<InstanceId> {
         let due = self.read_at(view).filter(|due| now >= *due)?;
         let present = self.story.as_ref().map(|story| story.id);
         let earliest = view.log.len().saturating_sub(STEPS_MAX);

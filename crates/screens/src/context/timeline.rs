@@ -16,7 +16,7 @@ use epaxos_core::observe::replay_step::ReplayInput;
 use epaxos_core::observe::view::{BreakpointHit, View};
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
 
-pub use crate::context::replay::Replay;
+pub(crate) use crate::context::replay::Replay;
 
 /// The run, its branches, and the displayed position.
 pub struct Timeline {

@@ -32,7 +32,7 @@ struct Countdown {
 impl Timers {
     /// `running` has the time of the screen and the speed of the clocks, if they run. A `simulated` cluster
     /// knows its time.
-    pub fn sync(
+    pub(crate) fn sync(
         &mut self,
         view: &View,
         running: Option<(Duration, SlowMotion)>,
@@ -59,24 +59,24 @@ impl Timers {
     }
 
     /// Follows the command `clock`, which causes no step.
-    pub fn set_forward(&mut self, id: ReplicaId, time: Time) {
+    pub(crate) fn set_forward(&mut self, id: ReplicaId, time: Time) {
         if let Some(Countdown { clock: (_, now), .. }) = self.by_replica.get_mut(id.index()) {
             *now = time.max(*now);
         }
     }
 
     /// Returns how far the clock of a replica is from a time.
-    pub fn until(&self, id: ReplicaId, time: Time) -> Duration {
+    pub(crate) fn until(&self, id: ReplicaId, time: Time) -> Duration {
         self.by_replica.get(id.index()).map(|own| time.since(own.clock.1)).unwrap_or_default()
     }
 
     /// Whether time alone changes a timer.
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.running.is_some() && self.by_replica.iter().any(|it| it.timer.is_some())
     }
 
     /// Returns the next timer of a replica, the time until it fires, and which share of its time that is.
-    pub fn of(&self, id: ReplicaId) -> Option<(Timer, Duration, f64)> {
+    pub(crate) fn of(&self, id: ReplicaId) -> Option<(Timer, Duration, f64)> {
         let Countdown { clock: (_, now), timer, since } = *self.by_replica.get(id.index())?;
         let (due, timer) = timer?;
         let left = due.since(now);

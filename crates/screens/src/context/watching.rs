@@ -20,7 +20,12 @@ pub(crate) struct Watching {
 
 impl Watching {
     /// Executes `watch`. Without words, it returns the lines so far.
-    pub fn perform(&mut self, words: &[String], view: &View, current: ReplicaId) -> ScriptResult {
+    pub(crate) fn perform(
+        &mut self,
+        words: &[String],
+        view: &View,
+        current: ReplicaId,
+    ) -> ScriptResult {
         let request = WatchRequest::parse(words)?;
         if request == WatchRequest::Show && self.watch.is_some() {
             return Ok(self.lines.iter().cloned().collect());
@@ -31,7 +36,7 @@ impl Watching {
     }
 
     /// Adds the lines for new steps, or the state if the monitor shows another time or branch now.
-    pub fn sync(&mut self, view: &View, switches: u64) {
+    pub(crate) fn sync(&mut self, view: &View, switches: u64) {
         let has_switched = std::mem::replace(&mut self.switches, switches) != switches;
         let Some(watch) = &mut self.watch else { return };
         if has_switched {
@@ -44,12 +49,12 @@ impl Watching {
     }
 
     /// Ends the display of the lines so far.
-    pub fn mark_seen(&mut self) {
+    pub(crate) fn mark_seen(&mut self) {
         self.fresh = 0;
     }
 
     /// Returns the latest lines since the last command, for the place above the prompt.
-    pub fn news(&self) -> Option<String> {
+    pub(crate) fn news(&self) -> Option<String> {
         let shown = self.fresh.min(NEWS_MAX);
         let lines = self.lines.range(self.lines.len() - shown..).cloned();
         let earlier = self.fresh - shown;

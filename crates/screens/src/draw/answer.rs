@@ -11,7 +11,7 @@ use epaxos_core::explain::answer::Answer;
 
 /// Returns the question and its answer in lines of at most `columns`. If they exceed `rows`, the
 /// first lines are omitted so that the selected clause is visible.
-pub fn lines(
+pub(crate) fn lines(
     cx: &Context,
     answer: Option<&Answer>,
     columns: usize,

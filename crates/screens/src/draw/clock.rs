@@ -11,7 +11,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// Formats the time that a replica has measured between two steps. If the speed has changed in between, only
 /// the replica's clock knows it, and the text says so.
-pub fn between(view: &View, steps: [EntryId; 2], measured: Duration) -> String {
+pub(crate) fn between(view: &View, steps: [EntryId; 2], measured: Duration) -> String {
     let real = |step| Some(view.conditions_at(step)?.slow.in_real_time(measured));
     // Slow motion may have left out the wait for a timer.
     let has_waited = || {
@@ -29,18 +29,18 @@ pub fn between(view: &View, steps: [EntryId; 2], measured: Duration) -> String {
 }
 
 /// Returns how long the cluster must run until the next timer of a replica fires.
-pub fn until_timer(cx: &Context, id: ReplicaId) -> Duration {
+pub(crate) fn until_timer(cx: &Context, id: ReplicaId) -> Duration {
     cx.waits().timer_of(id).map(|(_, left, _)| left).unwrap_or_default()
 }
 
 /// Returns how much slower than the user's clock those of the replicas run, if they do.
-pub fn slowdown(cx: &Context) -> Option<f64> {
+pub(crate) fn slowdown(cx: &Context) -> Option<f64> {
     let factor = cx.view.conditions.slow.in_real_time(Duration::from_secs(1)).as_secs_f64();
     (factor > 1.0).then_some(factor)
 }
 
 /// Names the clock of the metrics, if those of the replicas have differed from it.
-pub fn remark(cx: &Context) -> Option<String> {
+pub(crate) fn remark(cx: &Context) -> Option<String> {
     let theirs = match slowdown(cx) {
         Some(factor) => format!("run {factor}× slower"),
         None if cx.view.series.was_slowed() => "ran slower".to_owned(),

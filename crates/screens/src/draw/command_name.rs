@@ -6,7 +6,7 @@ use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::InstanceId;
 
 /// Returns the command that the story names, and the number of further ones.
-pub fn of(id: InstanceId, payload: &Payload, cx: &Context) -> String {
+pub(crate) fn of(id: InstanceId, payload: &Payload, cx: &Context) -> String {
     match (
         namesake(payload, cx.subject.counterpart(id, cx.selection.instance, &cx.view)),
         payload.commands().len(),

@@ -13,30 +13,30 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 
 /// The sum of all replicas, and then the count of each. `None` is unknown.
-pub type Counts = Vec<Option<u64>>;
+pub(crate) type Counts = Vec<Option<u64>>;
 
 /// Returns a counter. That of a replica that the monitor has never reached is unknown.
-pub fn of(view: &View, counter: impl Fn(&Counters) -> u64) -> Counts {
+pub(crate) fn of(view: &View, counter: impl Fn(&Counters) -> u64) -> Counts {
     with_sum(view, |id| Some(counter(&view.replica(id).counters)))
 }
 
 /// Returns the commands that the replicas have led.
-pub fn led(view: &View) -> Counts {
+pub(crate) fn led(view: &View) -> Counts {
     with_sum(view, |id| view.series.led_by(id))
 }
 
 /// Returns the messages of these kinds that were sent.
-pub fn sent(view: &View, kinds: &[MessageKind]) -> Counts {
+pub(crate) fn sent(view: &View, kinds: &[MessageKind]) -> Counts {
     of(view, |own| kinds.iter().map(|kind| own.sends[kind.index()]).sum())
 }
 
 /// Returns those that were received.
-pub fn received(view: &View, kinds: &[MessageKind]) -> Counts {
+pub(crate) fn received(view: &View, kinds: &[MessageKind]) -> Counts {
     of(view, |own| kinds.iter().map(|kind| own.receives[kind.index()]).sum())
 }
 
 /// Returns the kinds that have occurred. A monitor that has attached later may see only an arrival.
-pub fn kinds(view: &View) -> Vec<MessageKind> {
+pub(crate) fn kinds(view: &View) -> Vec<MessageKind> {
     let has_occurred = |kind: &MessageKind| {
         let mut all = view.replicas.iter().map(|replica| &replica.counters);
         all.any(|own| own.sends[kind.index()] + own.receives[kind.index()] > 0)
@@ -45,13 +45,17 @@ pub fn kinds(view: &View) -> Vec<MessageKind> {
 }
 
 /// Returns the headings of counts, in cells of this width.
-pub fn headings(cx: &Context, width: usize) -> impl Iterator<Item = Span<'static>> {
+pub(crate) fn headings(cx: &Context, width: usize) -> impl Iterator<Item = Span<'static>> {
     let names = iter::once("all".to_owned()).chain(cx.view.ids().map(|id| id.to_string()));
     names.map(move |name| number(&name, width, cx.theme().heading()))
 }
 
 /// Returns the cells below them.
-pub fn cells(counts: Counts, width: usize, theme: Theme) -> impl Iterator<Item = Span<'static>> {
+pub(crate) fn cells(
+    counts: Counts,
+    width: usize,
+    theme: Theme,
+) -> impl Iterator<Item = Span<'static>> {
     let styles = iter::once(theme.strong()).chain(iter::repeat(theme.text()));
     counts
         .into_iter()
@@ -60,7 +64,7 @@ pub fn cells(counts: Counts, width: usize, theme: Theme) -> impl Iterator<Item =
 }
 
 /// Formats a count in fewer than `columns` characters.
-pub fn text(count: Option<u64>, columns: usize) -> String {
+pub(crate) fn text(count: Option<u64>, columns: usize) -> String {
     count.map_or("?".to_owned(), |count| brief(count, columns))
 }
 

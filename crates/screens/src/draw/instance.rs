@@ -5,7 +5,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// Returns an instance with its state at each replica, one replica a line. None if no replica knows
 /// the instance.
-pub fn as_text(view: &View, id: InstanceId) -> Option<String> {
+pub(crate) fn as_text(view: &View, id: InstanceId) -> Option<String> {
     let best = view.best_known(id)?;
     let mut lines = vec![format!("{id} {}", best.payload)];
     let known = view.instance(id);

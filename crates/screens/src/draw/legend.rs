@@ -11,14 +11,14 @@ use crate::theme::Theme;
 use epaxos_protocol::instance::Phase;
 
 /// Draws a legend at the right end of the lower edge, if it fits.
-pub fn render(frame: &mut Frame, mut area: Rect, legend: Line) {
+pub(crate) fn render(frame: &mut Frame, mut area: Rect, legend: Line) {
     if area.height > 1 {
         render_on_edge(frame, take_bottom(&mut area, 1), legend);
     }
 }
 
 /// Draws a legend at the right end of an edge, if it fits.
-pub fn render_on_edge(frame: &mut Frame, edge: Rect, legend: Line) {
+pub(crate) fn render_on_edge(frame: &mut Frame, edge: Rect, legend: Line) {
     let width = u16::try_from(legend.width()).unwrap_or(u16::MAX);
     if width.saturating_add(4) <= edge.width {
         let edge = Rect { x: edge.right() - width - 2, width, ..edge };
@@ -29,7 +29,7 @@ pub fn render_on_edge(frame: &mut Frame, edge: Rect, legend: Line) {
 }
 
 /// Returns the meaning of the letters of phases.
-pub fn phases(theme: Theme) -> Line<'static> {
+pub(crate) fn phases(theme: Theme) -> Line<'static> {
     let meaning =
         |phase: Phase| Span::styled(format!(" {} {phase} ", phase.letter()), theme.phase(phase));
     COUNTED.map(meaning).into_iter().collect()

@@ -7,12 +7,12 @@ use crate::text;
 use epaxos_core::lesson::{Emphasis, TextLine};
 
 /// Returns a text without the signs of its emphasis.
-pub fn plain(marked: &str) -> String {
+pub(crate) fn plain(marked: &str) -> String {
     TextLine::all(marked).map(|line| line.to_string()).collect::<Vec<_>>().join("\n")
 }
 
 /// Breaks a text into rows, with a sign before the first one. The others are indented to match.
-pub fn rows(sign: &str, marked: &str, columns: usize, style: Style) -> Vec<Line<'static>> {
+pub(crate) fn rows(sign: &str, marked: &str, columns: usize, style: Style) -> Vec<Line<'static>> {
     let mut rows = Vec::new();
     for line in TextLine::all(marked) {
         let margin = text::width(sign) + text::width(line.marker);

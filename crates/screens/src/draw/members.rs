@@ -8,19 +8,19 @@ use epaxos_protocol::event::ChangeEvent;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the part of a replica in a change as a word, with its style. `None` if it has no part.
-pub fn state(cx: &Context, id: ReplicaId) -> Option<(String, Style)> {
+pub(crate) fn state(cx: &Context, id: ReplicaId) -> Option<(String, Style)> {
     let state = cx.view.member_state(id)?;
     Some((state.to_string().to_uppercase(), style(cx, state)))
 }
 
 /// Whether the silence of a replica is news: it is available, and in the latest epoch.
-pub fn should_answer(cx: &Context, id: ReplicaId) -> bool {
+pub(crate) fn should_answer(cx: &Context, id: ReplicaId) -> bool {
     let replica = cx.view.replica(id);
     replica.is_available() && replica.is_in(cx.view.epoch_number())
 }
 
 /// Returns the style of a state.
-pub fn style(cx: &Context, state: MemberState) -> Style {
+pub(crate) fn style(cx: &Context, state: MemberState) -> Style {
     match state {
         MemberState::Removed => cx.theme().dim(),
         MemberState::Sealed | MemberState::Draining => cx.theme().membership(),
@@ -31,7 +31,7 @@ pub fn style(cx: &Context, state: MemberState) -> Style {
 }
 
 /// Returns a short note for an event.
-pub fn note(event: &ChangeEvent) -> String {
+pub(crate) fn note(event: &ChangeEvent) -> String {
     match event {
         ChangeEvent::Sealed(limit) => format!("sealed {limit}"),
         ChangeEvent::Voted(ballot, _) => format!("votes in {ballot}"),
@@ -44,7 +44,7 @@ pub fn note(event: &ChangeEvent) -> String {
 }
 
 /// Returns the sign of an event that is a boundary in the life of a replica.
-pub fn sign(event: &ChangeEvent) -> Option<&'static str> {
+pub(crate) fn sign(event: &ChangeEvent) -> Option<&'static str> {
     match event {
         ChangeEvent::Sealed(_) => Some("S"),
         ChangeEvent::Closed(_) => Some("D"),

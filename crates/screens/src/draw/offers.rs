@@ -10,17 +10,17 @@ use crate::offer::Offer;
 use crate::text;
 
 /// Returns the columns that an offer takes in a row, with the gap after it.
-pub fn width(offer: &Offer) -> usize {
+pub(crate) fn width(offer: &Offer) -> usize {
     text::width(&offer.text()) + GAP.len()
 }
 
 /// Returns offers as one text.
-pub fn joined(offers: &[Offer]) -> String {
+pub(crate) fn joined(offers: &[Offer]) -> String {
     offers.iter().map(Offer::text).collect::<Vec<_>>().join(GAP)
 }
 
 /// Draws offers from the left end of a row.
-pub fn render_row(frame: &mut Frame, mut row: Rect, offers: Vec<Offer>, cx: &Context) {
+pub(crate) fn render_row(frame: &mut Frame, mut row: Rect, offers: Vec<Offer>, cx: &Context) {
     for offer in offers {
         let (own, rest) = split(row, columns(&offer.text()));
         frame.render_widget(Line::from(Span::styled(offer.text(), cx.theme().dim())), own);
@@ -31,7 +31,12 @@ pub fn render_row(frame: &mut Frame, mut row: Rect, offers: Vec<Offer>, cx: &Con
 
 /// Registers offers whose text is already drawn in an area, such as a sentence or a frame. Ignores those
 /// that were cut or omitted.
-pub fn mark(frame: &mut Frame, area: Rect, offers: impl IntoIterator<Item = Offer>, cx: &Context) {
+pub(crate) fn mark(
+    frame: &mut Frame,
+    area: Rect,
+    offers: impl IntoIterator<Item = Offer>,
+    cx: &Context,
+) {
     let area = area.intersection(frame.area());
     for offer in offers {
         let wanted = offer.text();
@@ -49,7 +54,7 @@ pub fn mark(frame: &mut Frame, area: Rect, offers: impl IntoIterator<Item = Offe
 }
 
 /// Like [`mark`], on the upper edge of a frame.
-pub fn mark_in_title(
+pub(crate) fn mark_in_title(
     frame: &mut Frame,
     area: Rect,
     offers: impl IntoIterator<Item = Offer>,
@@ -66,7 +71,7 @@ fn register(frame: &mut Frame, area: Rect, offer: Offer, cx: &Context) {
 }
 
 /// Returns the width of a text.
-pub fn columns(text: &str) -> u16 {
+pub(crate) fn columns(text: &str) -> u16 {
     u16::try_from(text::width(text)).unwrap_or(u16::MAX)
 }
 

@@ -12,11 +12,15 @@ use epaxos_protocol::instance::Phase;
 use epaxos_protocol::message::MessageKind;
 
 /// The phases with a column each.
-pub const COUNTED: [Phase; 4] =
+pub(crate) const COUNTED: [Phase; 4] =
     [Phase::PreAccepted, Phase::Accepted, Phase::Committed, Phase::Executed];
 
 /// Returns the number of a replica's instances in each phase, in columns of these widths.
-pub fn counts(cx: &Context, id: ReplicaId, columns: [usize; COUNTED.len()]) -> Vec<Span<'static>> {
+pub(crate) fn counts(
+    cx: &Context,
+    id: ReplicaId,
+    columns: [usize; COUNTED.len()],
+) -> Vec<Span<'static>> {
     let theme = cx.theme();
     let replica = cx.view.replica(id);
     let count = |(phase, columns): (Phase, usize)| {
@@ -33,7 +37,7 @@ pub fn counts(cx: &Context, id: ReplicaId, columns: [usize; COUNTED.len()]) -> V
 /// Returns the colour of a message kind: the colour of the phase that an instance reaches with this
 /// message. Messages of a recovery and of catching up lead to no particular phase, and have the
 /// style for unusual events. Those of a change of the members have their own.
-pub fn kind_style(theme: Theme, kind: MessageKind) -> Style {
+pub(crate) fn kind_style(theme: Theme, kind: MessageKind) -> Style {
     let phase = match kind {
         MessageKind::Recover
         | MessageKind::RecoverReply

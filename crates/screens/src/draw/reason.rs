@@ -28,7 +28,7 @@ pub fn in_short(cx: &Context) -> Option<String> {
 }
 
 /// Returns the cause of the last change of an instance.
-pub fn since(instance: &InstanceView) -> String {
+pub(crate) fn since(instance: &InstanceView) -> String {
     match &instance.cause {
         Some(cause) => sentence(cause),
         None => "unknown, because the monitor skipped that step.".to_owned(),
@@ -63,7 +63,7 @@ fn sentence(cause: &Cause) -> String {
 }
 
 /// Returns why a replica is down.
-pub fn down(view: &View, id: ReplicaId) -> String {
+pub(crate) fn down(view: &View, id: ReplicaId) -> String {
     match &view.replica(id).panic {
         Some(sentence) => format!("{id} is down, its program failed: {sentence}"),
         None if view.replica(id).steps == 0 => format!("{id} has not been started"),

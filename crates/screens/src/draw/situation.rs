@@ -12,7 +12,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
 /// Returns the sentence, if the cluster needs one.
-pub fn sentence(cx: &Context) -> Option<String> {
+pub(crate) fn sentence(cx: &Context) -> Option<String> {
     if cx.showing().quiz() == Quiz::Open {
         return None;
     }
@@ -26,7 +26,7 @@ pub fn sentence(cx: &Context) -> Option<String> {
 }
 
 /// Returns the command that the sentence suggests.
-pub fn remedy(cx: &Context) -> Option<String> {
+pub(crate) fn remedy(cx: &Context) -> Option<String> {
     let is_allowed = |line: &String| match cx.challenge_in_force() {
         Some(active) => active.is_possible(line),
         None => !cx.is_read_only() && !cx.showing().is_lesson(),
@@ -38,7 +38,7 @@ pub fn remedy(cx: &Context) -> Option<String> {
 }
 
 /// Returns the offer that the sentence makes.
-pub fn offer(cx: &Context) -> Option<Offer> {
+pub(crate) fn offer(cx: &Context) -> Option<Offer> {
     remedy(cx).map(|line| Offer::typed(format!("Type {line}"), [line]))
 }
 
@@ -135,7 +135,7 @@ fn awaiting_replacement(view: &View) -> ReplicaSet {
 }
 
 /// Returns replicas as a command names them.
-pub fn spaced(replicas: ReplicaSet) -> String {
+pub(crate) fn spaced(replicas: ReplicaSet) -> String {
     replicas.iter().map(|id| id.to_string()).collect::<Vec<_>>().join(" ")
 }
 

@@ -10,7 +10,12 @@ use epaxos_core::explain::Story;
 
 /// Returns at most `rows` lines. The last reason gets its room first, then the last sentence, and then the
 /// others from the newest on.
-pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Line<'static>> {
+pub(crate) fn lines(
+    story: &Story,
+    columns: usize,
+    rows: usize,
+    cx: &Context,
+) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let countdown = own_countdown(cx);
     let mut sentences = cx.subject.story_lines();
@@ -64,7 +69,7 @@ fn own_countdown(cx: &Context) -> Option<String> {
 }
 
 /// Says what the first awaited timer will do, if that is no part of the story. It names its own command.
-pub fn other_countdown(cx: &Context) -> Option<String> {
+pub(crate) fn other_countdown(cx: &Context) -> Option<String> {
     let story = cx.subject.story()?;
     let (about, sentence) =
         cx.waits().countdown_sentence().filter(|(about, _)| *about != Some(story.id))?;

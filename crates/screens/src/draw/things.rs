@@ -11,7 +11,7 @@ use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.
-pub fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
+pub(crate) fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
     match thing {
         Thing::Link(_) if cx.challenge_in_force().is_some() => Default::default(),
         Thing::Replica(id) => (id.to_string(), of_replica(id, cx)),
@@ -85,7 +85,7 @@ fn of_link(link: LinkId, cx: &Context) -> Vec<Offer> {
 }
 
 /// Returns what a person can try next, the most important step first.
-pub fn next_steps(cx: &Context) -> Vec<Offer> {
+pub(crate) fn next_steps(cx: &Context) -> Vec<Offer> {
     if cx.settings.has_lessons {
         return Vec::new();
     }

@@ -7,7 +7,7 @@ use crate::graph::relation::{KnownInstance, Successors};
 
 /// An edge in a picture: the node with the index `from` depends on the node `to`.
 #[derive(Clone, Debug)]
-pub struct RoutedEdge {
+pub(crate) struct RoutedEdge {
     pub from: usize,
     pub to: usize,
     /// The cells of its line. The first and the last one lie in the labels.
@@ -18,7 +18,7 @@ pub struct RoutedEdge {
 
 /// How much a picture needs an edge, the most first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum EdgeNeed {
+pub(crate) enum EdgeNeed {
     /// No path of other edges implies it.
     Essential,
     /// It is implied, but it joins the selected instance and a listed dependency, or two on a small ring.
@@ -30,7 +30,7 @@ pub enum EdgeNeed {
 
 /// Returns all edges among some instances, in the order of routing. The essential ones come first and by
 /// age, so they stay in place when the selection moves or a node joins.
-pub fn by_need(
+pub(crate) fn by_need(
     graph: &Successors,
     instances: &[KnownInstance],
     selected: Option<usize>,

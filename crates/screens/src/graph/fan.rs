@@ -12,7 +12,7 @@ use crate::graph::label::LabelForm;
 use crate::graph::layout::{Arrangement, NodeOutline};
 
 /// Places the nodes from the top down, each a column further right. `None` if they do not fit.
-pub fn arrange(nodes: &[NodeOutline], form: LabelForm, size: Point) -> Option<Arrangement> {
+pub(crate) fn arrange(nodes: &[NodeOutline], form: LabelForm, size: Point) -> Option<Arrangement> {
     let gaps = signed(nodes.len()) - 1;
     let pitch = if 2 * gaps < size.y { 2 } else { 1 };
     let widths = || (0..).zip(nodes.iter().map(|node| node.widths[form as usize]));
@@ -30,14 +30,14 @@ pub fn arrange(nodes: &[NodeOutline], form: LabelForm, size: Point) -> Option<Ar
 }
 
 /// Returns the columns of the left and the right trunk.
-pub fn trunks(areas: &[LabelArea]) -> [i64; 2] {
+pub(crate) fn trunks(areas: &[LabelArea]) -> [i64; 2] {
     let left = areas.first().map_or(0, |area| area.x);
     let end = areas.iter().map(|area| area.end()).fold(0, i64::max);
     [left - BRANCH, end - 1 + BRANCH]
 }
 
 /// Returns the cells of an edge along the trunk in a column.
-pub fn line(from: LabelArea, to: LabelArea, trunk: i64) -> Vec<Point> {
+pub(crate) fn line(from: LabelArea, to: LabelArea, trunk: i64) -> Vec<Point> {
     let side = |label: LabelArea| point(trunk.clamp(label.x, label.end() - 1), label.y);
     let mut cell = side(from);
     let mut cells = vec![cell];

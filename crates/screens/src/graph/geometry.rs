@@ -4,18 +4,18 @@ use std::ops::{Add, Sub};
 
 /// A position or a direction, in cells.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Point {
+pub(crate) struct Point {
     pub x: i64,
     pub y: i64,
 }
 
 /// Returns a point.
-pub const fn point(x: i64, y: i64) -> Point {
+pub(crate) const fn point(x: i64, y: i64) -> Point {
     Point { x, y }
 }
 
 /// Converts a count for calculations with positions.
-pub fn signed(count: usize) -> i64 {
+pub(crate) fn signed(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }
 
@@ -37,7 +37,7 @@ impl Sub for Point {
 
 /// The cells of a label.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LabelArea {
+pub(crate) struct LabelArea {
     pub x: i64,
     pub y: i64,
     pub width: i64,
@@ -45,22 +45,22 @@ pub struct LabelArea {
 
 impl LabelArea {
     /// Returns the column after the label.
-    pub fn end(self) -> i64 {
+    pub(crate) fn end(self) -> i64 {
         self.x + self.width
     }
 
     /// Whether a cell is part of the label.
-    pub fn contains(self, cell: Point) -> bool {
+    pub(crate) fn contains(self, cell: Point) -> bool {
         cell.y == self.y && (self.x..self.end()).contains(&cell.x)
     }
 
     /// Returns the cell in the middle of the label.
-    pub fn middle(self) -> Point {
+    pub(crate) fn middle(self) -> Point {
         point(self.x + self.width / 2, self.y)
     }
 
     /// Returns the cells that touch the label, each with the direction to it.
-    pub fn border(self) -> impl Iterator<Item = (Point, Point)> {
+    pub(crate) fn border(self) -> impl Iterator<Item = (Point, Point)> {
         let sides =
             [(point(self.x - 1, self.y), point(1, 0)), (point(self.end(), self.y), point(-1, 0))];
         let row =
@@ -70,9 +70,9 @@ impl LabelArea {
 }
 
 /// Left, right, up and down.
-pub const DIRECTIONS: [Point; 4] = [point(-1, 0), point(1, 0), point(0, -1), point(0, 1)];
+pub(crate) const DIRECTIONS: [Point; 4] = [point(-1, 0), point(1, 0), point(0, -1), point(0, 1)];
 
 /// Returns the index of a step in [`DIRECTIONS`].
-pub fn direction(step: Point) -> usize {
+pub(crate) fn direction(step: Point) -> usize {
     2 * usize::from(step.y != 0) + usize::from(step.x + step.y > 0)
 }

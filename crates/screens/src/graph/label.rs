@@ -11,7 +11,7 @@ use epaxos_protocol::instance::Phase;
 
 /// How much a label says about its instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumCount)]
-pub enum LabelForm {
+pub(crate) enum LabelForm {
     /// `R0.1 put x 1`, as long as the picture allows.
     Whole,
     /// The same, but a long command is cut.
@@ -25,7 +25,7 @@ pub enum LabelForm {
 /// Returns the labels of an instance, in the order of [`LabelForm`], for a picture with room for `columns`.
 /// An instance that is not executed has the letter of its phase. One without a state is unknown if it
 /// `is_waiting`, and truncated otherwise. A batch has the name of its command that conflicts with `beside`.
-pub fn labels(
+pub(crate) fn labels(
     instance: KnownInstance,
     beside: Option<&Payload>,
     is_waiting: bool,

@@ -10,7 +10,7 @@ use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 
 /// What the layout knows about a node.
 #[derive(Clone, Copy, Debug)]
-pub struct NodeOutline {
+pub(crate) struct NodeOutline {
     pub id: InstanceId,
     /// The widths of its labels, in the order of [`LabelForm`].
     pub widths: [i64; LabelForm::COUNT],
@@ -22,7 +22,7 @@ pub struct NodeOutline {
 
 /// How close the nodes are.
 #[derive(Clone, Copy, Debug)]
-pub struct NodeSpacing {
+pub(crate) struct NodeSpacing {
     pub form: LabelForm,
     /// The least number of columns from the start of a label to the start of the next one.
     pub step: i64,
@@ -32,7 +32,7 @@ pub struct NodeSpacing {
 
 /// The places of all labels.
 #[derive(Clone, Debug)]
-pub struct Arrangement {
+pub(crate) struct Arrangement {
     pub form: LabelForm,
     pub areas: Vec<LabelArea>,
     /// The lanes that show their name, each with its first row.
@@ -41,7 +41,7 @@ pub struct Arrangement {
 
 /// Places nodes in lanes, from left to right. A node does not move if others follow it, unless the
 /// rows of the lanes change. None if the nodes do not fit.
-pub fn lanes(
+pub(crate) fn lanes(
     nodes: &[NodeOutline],
     spacing: NodeSpacing,
     size: Point,
@@ -88,7 +88,7 @@ pub fn lanes(
 }
 
 /// Returns the column at which the first label begins.
-pub fn margin(size: Point) -> i64 {
+pub(crate) fn margin(size: Point) -> i64 {
     if size.x >= NAMED_LANES_FROM { 4 } else { 1 }
 }
 
@@ -132,7 +132,7 @@ fn spread(count: usize, height: i64) -> Option<Vec<i64>> {
 
 /// Places at least two nodes on a ring, clockwise. None if they do not fit.
 #[expect(clippy::cast_precision_loss, clippy::cast_possible_truncation, reason = "small numbers")]
-pub fn ring(nodes: &[NodeOutline], form: LabelForm, size: Point) -> Option<Arrangement> {
+pub(crate) fn ring(nodes: &[NodeOutline], form: LabelForm, size: Point) -> Option<Arrangement> {
     let widths = || nodes.iter().map(|node| node.widths[form as usize]);
     // Two nodes lie side by side. Of more, the first is at the top.
     let start = if nodes.len() == 2 { -0.25 } else { 0.0 };

@@ -12,7 +12,7 @@ use epaxos_protocol::instance::Phase;
 
 /// The number of members of a component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ComponentSize {
+pub(crate) struct ComponentSize {
     pub count: usize,
     /// False if waiting instances that the order lacks may be members too.
     pub is_exact: bool,
@@ -20,18 +20,18 @@ pub struct ComponentSize {
 
 impl ComponentSize {
     /// Returns the size as text: `40`, or `48+` if it is not exact.
-    pub fn text(self) -> String {
+    pub(crate) fn text(self) -> String {
         format!("{}{}", self.count, if self.is_exact { "" } else { "+" })
     }
 
     /// Whether so many members are certainly all.
-    pub fn is_reached_by(self, shown: usize) -> bool {
+    pub(crate) fn is_reached_by(self, shown: usize) -> bool {
         self.is_exact && shown >= self.count
     }
 }
 
 /// The instances of a cluster in order. Of many waiting ones, it has those near the selected one.
-pub struct InstanceOrder<'a> {
+pub(crate) struct InstanceOrder<'a> {
     pub view: &'a View,
     /// The replica whose knowledge counts. None for the knowledge of all replicas.
     observer: Option<ReplicaId>,
@@ -50,7 +50,7 @@ pub struct InstanceOrder<'a> {
 
 impl<'a> InstanceOrder<'a> {
     /// Returns the order of the replica `executor`.
-    pub fn new(
+    pub(crate) fn new(
         view: &'a View,
         observer: Option<ReplicaId>,
         executor: ReplicaId,
@@ -81,12 +81,12 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns the epoch of the order.
-    pub fn epoch(&self) -> u64 {
+    pub(crate) fn epoch(&self) -> u64 {
         self.executor.membership.number()
     }
 
     /// Returns the positions of the executed instances of this epoch.
-    pub fn executed(&self) -> Range<usize> {
+    pub(crate) fn executed(&self) -> Range<usize> {
         self.previous.len()..self.first_ordered() + self.executor.executed.len()
     }
 
@@ -95,23 +95,23 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns the number of executed instances of this epoch before the first one.
-    pub fn truncated(&self) -> u64 {
+    pub(crate) fn truncated(&self) -> u64 {
         let base = self.executor.membership.base().slots_beyond(&Dependencies::NONE);
         self.executor.executed_truncated.saturating_sub(base + u64::from(self.unordered.is_some()))
     }
 
     /// Returns the number of instances.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.executed().end + self.waiting.len()
     }
 
     /// Whether the order has all waiting instances.
-    pub fn has_all(&self) -> bool {
+    pub(crate) fn has_all(&self) -> bool {
         self.waiting.len() as u64 >= self.waiting_total
     }
 
     /// Returns the instance at a position below [`Self::count`].
-    pub fn id(&self, position: usize) -> InstanceId {
+    pub(crate) fn id(&self, position: usize) -> InstanceId {
         let executed = self.executed();
         match self.unordered {
             _ if position < executed.start => self.previous[position].0,
@@ -122,7 +122,7 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns the state of the instance at a position.
-    pub fn instance(&self, position: usize) -> KnownInstance<'a> {
+    pub(crate) fn instance(&self, position: usize) -> KnownInstance<'a> {
         match self.previous.get(position) {
             Some((id, known)) => {
                 KnownInstance { id: *id, known: Some((self.executor_id, known)), is_previous: true }
@@ -132,7 +132,7 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns an instance of this epoch as the observer has it, or else the replica that knows most about it.
-    pub fn state(&self, id: InstanceId) -> KnownInstance<'a> {
+    pub(crate) fn state(&self, id: InstanceId) -> KnownInstance<'a> {
         let view = self.view;
         let at = self.observer.or_else(|| view.best_informed(id));
         let at = at.filter(|at| view.replica(*at).membership.number() == self.epoch());
@@ -147,7 +147,7 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns the first member of the component at a position, if the component has several.
-    pub fn component(&self, position: usize) -> Option<InstanceId> {
+    pub(crate) fn component(&self, position: usize) -> Option<InstanceId> {
         match position.checked_sub(self.executed().end) {
             Some(index) => self.waiting[index].1,
             None => self.executed_with(position).filter(|it| it.len() > 1).map(|it| it[0]),
@@ -155,7 +155,7 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns the size of the component at a position.
-    pub fn members(&self, position: usize) -> ComponentSize {
+    pub(crate) fn members(&self, position: usize) -> ComponentSize {
         if position < self.executed().end {
             let count = self.executed_with(position).map_or(1, <[_]>::len);
             return ComponentSize { count, is_exact: true };
@@ -166,7 +166,7 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns the positions of at most `most` other members of a component, the nearest first.
-    pub fn members_near(&self, position: usize, most: usize) -> Vec<usize> {
+    pub(crate) fn members_near(&self, position: usize, most: usize) -> Vec<usize> {
         let Some(own) = self.component(position) else { return Vec::new() };
         let around = (1..=most).flat_map(|apart| [position.wrapping_sub(apart), position + apart]);
         around
@@ -176,7 +176,7 @@ impl<'a> InstanceOrder<'a> {
     }
 
     /// Returns the position of an instance.
-    pub fn position(&self, id: InstanceId) -> Option<usize> {
+    pub(crate) fn position(&self, id: InstanceId) -> Option<usize> {
         let Some(order) = self.executor.instance(id).and_then(|known| known.order) else {
             let waiting = self.waiting.iter().position(|it| it.0 == id);
             let unordered = (self.unordered == Some(id)).then_some(self.previous.len());
@@ -309,7 +309,7 @@ const WAITING_MAX: usize = 48;
 const EXECUTED_ELSEWHERE_MAX: usize = 8;
 
 /// The maximum number of commands whose keys are compared with each other.
-pub const COMMANDS_MAX: usize = 6 * 1_024;
+pub(crate) const COMMANDS_MAX: usize = 6 * 1_024;
 
 #[cfg(test)]
 mod tests {

@@ -15,7 +15,7 @@ use crate::theme::Theme;
 
 /// Paints a picture into an area of its size. Returns false if it found no room to say that members of
 /// the selected component are missing.
-pub fn paint(
+pub(crate) fn paint(
     picture: &GraphPicture,
     buffer: &mut Buffer,
     area: Rect,
@@ -45,7 +45,11 @@ pub fn paint(
 }
 
 /// Returns a picture as lines of text.
-pub fn as_text(picture: &GraphPicture, (columns, rows): (u16, u16), ascii: bool) -> Vec<String> {
+pub(crate) fn as_text(
+    picture: &GraphPicture,
+    (columns, rows): (u16, u16),
+    ascii: bool,
+) -> Vec<String> {
     let area = Rect::new(0, 0, columns, rows);
     let mut buffer = Buffer::empty(area);
     paint(picture, &mut buffer, area, Theme::Mono, ascii);

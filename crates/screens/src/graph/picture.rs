@@ -15,7 +15,7 @@ use epaxos_protocol::instance::Phase;
 
 /// Everything that determines a picture, apart from the state of the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct PictureRequest {
+pub(crate) struct PictureRequest {
     /// The columns and rows.
     pub size: (u16, u16),
     /// The replica whose knowledge the picture shows. None for the knowledge of all replicas.
@@ -35,7 +35,7 @@ pub struct PictureRequest {
 
 /// A part of the dependency graph, ready to paint.
 #[derive(Clone, Debug, Default)]
-pub struct GraphPicture {
+pub(crate) struct GraphPicture {
     /// The nodes, in the order of execution.
     pub nodes: Vec<PlacedNode>,
     pub edges: Vec<RoutedEdge>,
@@ -60,7 +60,7 @@ pub struct GraphPicture {
 
 /// How the nodes are arranged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Shape {
+pub(crate) enum Shape {
     #[default]
     Lanes,
     Ring,
@@ -70,7 +70,7 @@ pub enum Shape {
 
 /// What the next picture keeps of this one if it can, so that the nodes do not jump.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct PictureAnchor {
+pub(crate) struct PictureAnchor {
     /// The first of the consecutive instances.
     first: Option<InstanceId>,
     /// The instance whose fan it is.
@@ -79,7 +79,7 @@ pub struct PictureAnchor {
 
 /// What a picture does not show.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Omissions {
+pub(crate) struct Omissions {
     /// The number of instances that are executed before those in the window.
     pub earlier: u64,
     /// The number of instances that are executed after them.
@@ -94,7 +94,7 @@ pub struct Omissions {
 
 /// An instance in a picture.
 #[derive(Clone, Debug)]
-pub struct PlacedNode {
+pub(crate) struct PlacedNode {
     pub id: InstanceId,
     pub label: String,
     pub area: LabelArea,
@@ -111,7 +111,7 @@ pub struct PlacedNode {
 impl GraphPicture {
     /// Lays out the part of the graph around the selected instance, or else its end. `anchor` is
     /// that of the previous picture. The work does not grow with the length of the run.
-    pub fn new(view: &View, request: PictureRequest, anchor: PictureAnchor) -> Self {
+    pub(crate) fn new(view: &View, request: PictureRequest, anchor: PictureAnchor) -> Self {
         let order = InstanceOrder::new(view, request.observer, request.executor, request.selected);
         let size =
             point(request.size.0.min(SIZE_MAX.0).into(), request.size.1.min(SIZE_MAX.1).into());
@@ -128,22 +128,22 @@ impl GraphPicture {
     }
 
     /// Returns the nodes to which an arrow leads from the selected one.
-    pub fn dependencies(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn dependencies(&self) -> impl Iterator<Item = usize> {
         self.edges.iter().filter(|edge| self.selected == Some(edge.from)).map(|edge| edge.to)
     }
 
     /// Whether an edge leads to an instance that the dependencies include without naming it.
-    pub fn has_unlisted_edge(&self) -> bool {
+    pub(crate) fn has_unlisted_edge(&self) -> bool {
         self.edges.iter().any(|edge| !edge.is_listed)
     }
 
     /// Returns the selected node.
-    pub fn selected_node(&self) -> Option<&PlacedNode> {
+    pub(crate) fn selected_node(&self) -> Option<&PlacedNode> {
         self.nodes.get(self.selected?)
     }
 
     /// Whether the nodes are members of one component, on a ring.
-    pub fn is_ring(&self) -> bool {
+    pub(crate) fn is_ring(&self) -> bool {
         self.shape == Shape::Ring
     }
 
@@ -311,7 +311,7 @@ fn outside(order: &InstanceOrder, shown: &[usize], focus: usize) -> Omissions {
 }
 
 /// The largest picture, in columns and rows.
-pub const SIZE_MAX: (u16, u16) = (400, 120);
+const SIZE_MAX: (u16, u16) = (400, 120);
 
 /// The most crossings that a reader can follow.
 const CROSSINGS_MAX: usize = 2;

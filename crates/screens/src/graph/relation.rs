@@ -8,7 +8,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// An instance, as one replica has it.
 #[derive(Clone, Copy)]
-pub struct KnownInstance<'a> {
+pub(crate) struct KnownInstance<'a> {
     pub id: InstanceId,
     /// The replica, and its state of the instance. None if the instance is only known as a dependency.
     pub known: Option<(ReplicaId, &'a InstanceView)>,
@@ -18,13 +18,13 @@ pub struct KnownInstance<'a> {
 
 impl KnownInstance<'_> {
     /// Returns the number of commands, and at least 1.
-    pub fn weight(self) -> usize {
+    pub(crate) fn weight(self) -> usize {
         self.known.map_or(1, |(_, known)| known.payload.commands().len().max(1))
     }
 
     /// Whether it depends on another instance, provided that the two conflict. No edge crosses the start
     /// of an epoch, which orders all instances on its two sides.
-    pub fn covers(self, view: &View, other: Self) -> bool {
+    pub(crate) fn covers(self, view: &View, other: Self) -> bool {
         let Some((at, own)) = self.known else { return false };
         let may_interfere = || match other.known {
             Some(_) => true,
@@ -38,12 +38,12 @@ impl KnownInstance<'_> {
     }
 
     /// Whether its dependencies name an instance, and do not just include it as an earlier one of its row.
-    pub fn lists(self, id: InstanceId) -> bool {
+    pub(crate) fn lists(self, id: InstanceId) -> bool {
         self.known.is_some_and(|(_, own)| own.attributes.deps.last(id.replica) == Some(id.slot))
     }
 
     /// Returns a test for instances that conflict with this one, or whose commands are unknown.
-    pub fn conflict_test(self) -> impl Fn(Self) -> bool {
+    pub(crate) fn conflict_test(self) -> impl Fn(Self) -> bool {
         let mut writes: BTreeMap<&[u8], bool> = BTreeMap::new();
         for (key, is_write) in self.known.iter().flat_map(|(_, own)| own.payload.accesses()) {
             *writes.entry(key.as_bytes()).or_default() |= is_write;
@@ -61,7 +61,7 @@ impl KnownInstance<'_> {
 /// Returns the dependencies that the panes name, of an instance as the replica `at` has it. They leave out
 /// the rows that end with an instance that all running replicas of its epoch have truncated: every new
 /// instance has such rows, and they would hide its conflicts.
-pub fn named(view: &View, at: ReplicaId, deps: &Dependencies) -> Dependencies {
+pub(crate) fn named(view: &View, at: ReplicaId, deps: &Dependencies) -> Dependencies {
     let own = view.replica(at);
     let running = view.replicas.iter().filter(|it| it.up && it.is_in(own.membership.number()));
     let truncated = running.map(|it| it.truncated).reduce(|one, other| one.intersection(&other));
@@ -71,11 +71,11 @@ pub fn named(view: &View, at: ReplicaId, deps: &Dependencies) -> Dependencies {
 
 /// A directed graph. For each node, it has the set of its successors, with one bit for each node.
 #[derive(Clone, Debug)]
-pub struct Successors(Vec<u64>);
+pub(crate) struct Successors(Vec<u64>);
 
 impl Successors {
     /// Returns the dependencies among instances.
-    pub fn among(view: &View, instances: &[KnownInstance]) -> Self {
+    pub(crate) fn among(view: &View, instances: &[KnownInstance]) -> Self {
         let conflicts = conflicts(instances);
         let of = |(from, conflicts): (&KnownInstance, u64)| {
             let is_edge = |to: &usize| from.covers(view, instances[*to]);
@@ -85,12 +85,12 @@ impl Successors {
     }
 
     /// Whether an edge leads from one node to another.
-    pub fn has(&self, from: usize, to: usize) -> bool {
+    pub(crate) fn has(&self, from: usize, to: usize) -> bool {
         self.0[from] >> to & 1 == 1
     }
 
     /// Returns the set of nodes that a path leads to, with the node itself.
-    pub fn reach(&self, from: usize) -> u64 {
+    pub(crate) fn reach(&self, from: usize) -> u64 {
         let (mut reached, mut visited) = (1_u64 << from, 0);
         while let Some(next) = members(reached & !visited).next() {
             visited |= 1 << next;
@@ -101,7 +101,7 @@ impl Successors {
 
     /// Returns the pairs of nodes with an edge in either direction, the nearest first. The earlier node
     /// of a pair comes first.
-    pub fn pairs(&self) -> Vec<(usize, usize)> {
+    pub(crate) fn pairs(&self) -> Vec<(usize, usize)> {
         let count = self.0.len();
         let all = (1..count).flat_map(|apart| (apart..count).map(move |to| (to - apart, to)));
         all.filter(|(one, other)| self.has(*one, *other) || self.has(*other, *one)).collect()
@@ -109,7 +109,7 @@ impl Successors {
 
     /// Returns the graph without the edges that paths imply. It prefers edges between near nodes, and
     /// keeps or removes both directions of a pair together.
-    pub fn reduced(&self) -> Self {
+    pub(crate) fn reduced(&self) -> Self {
         let mut kept = self.clone();
         for (one, other) in self.pairs().into_iter().rev() {
             let before = (kept.0[one], kept.0[other]);

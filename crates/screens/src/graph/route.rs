@@ -7,7 +7,7 @@ use std::collections::BinaryHeap;
 use crate::graph::geometry::{DIRECTIONS, LabelArea, Point, direction, point};
 
 /// Routes the edges of a picture, one after the other.
-pub struct EdgeRouter {
+pub(crate) struct EdgeRouter {
     size: Point,
     cells: Vec<Cell>,
     /// How often the lines so far cross.
@@ -42,7 +42,7 @@ struct Advance {
 
 impl EdgeRouter {
     /// Creates the router of a picture with these texts.
-    pub fn new(size: Point, labels: impl Iterator<Item = LabelArea>) -> Self {
+    pub(crate) fn new(size: Point, labels: impl Iterator<Item = LabelArea>) -> Self {
         let cells = vec![Cell::Free(0); usize::try_from(size.x * size.y).unwrap_or(0)];
         let mut router = Self { size, cells, crossings: 0, budget: STEPS_MAX };
         for label in labels {
@@ -63,7 +63,12 @@ impl EdgeRouter {
 
     /// Adds an edge, and returns its cells, from one in the first label to one in the second. `None` if it
     /// has no room.
-    pub fn add(&mut self, from: LabelArea, to: LabelArea, may_cross: bool) -> Option<Vec<Point>> {
+    pub(crate) fn add(
+        &mut self,
+        from: LabelArea,
+        to: LabelArea,
+        may_cross: bool,
+    ) -> Option<Vec<Point>> {
         let cells = self.search(from, to, may_cross)?;
         for (index, three) in cells.windows(3).enumerate() {
             let cell = three[1];

@@ -9,11 +9,11 @@ use ratatui::style::Style;
 use serde::Serialize;
 
 /// A place on the screen, in columns and rows.
-pub type Place = [f64; 2];
+pub(crate) type Place = [f64; 2];
 
 /// A part of a picture. Its coordinates are those of SVG, with 8 by 16 units for a cell.
 #[derive(Clone, Debug, Serialize)]
-pub struct Shape {
+pub(crate) struct Shape {
     /// What it stands for, which is also its class in the style sheet.
     role: &'static str,
     #[serde(skip)]
@@ -42,7 +42,7 @@ impl Shape {
     }
 
     /// Returns a line through places, with round corners.
-    pub fn line(role: &'static str, places: &[Place], style: Style) -> Self {
+    pub(crate) fn line(role: &'static str, places: &[Place], style: Style) -> Self {
         let mut path =
             places.first().map(|first| format!("M{}", pair(units(*first)))).unwrap_or_default();
         for three in places.windows(3) {
@@ -57,21 +57,21 @@ impl Shape {
     }
 
     /// Returns the head of an arrow that comes from a place.
-    pub fn head(role: &'static str, from: Place, tip: Place, style: Style) -> Self {
+    pub(crate) fn head(role: &'static str, from: Place, tip: Place, style: Style) -> Self {
         let tip = units(tip);
         let [left, right] = [-4.5, 4.5].map(|aside| pair(towards(tip, units(from), 9.0, aside)));
         Self::path(role, format!("M{}L{left}L{right}Z", pair(tip)), style)
     }
 
     /// Returns a disc with a tip that points to a place.
-    pub fn pointer(role: &'static str, centre: Place, to: Place, style: Style) -> Self {
+    pub(crate) fn pointer(role: &'static str, centre: Place, to: Place, style: Style) -> Self {
         let corner = |ahead, aside| pair(towards(units(centre), units(to), ahead, aside));
         let [tip, left, right] = [corner(14.0, 0.0), corner(4.6, 6.6), corner(4.6, -6.6)];
         Self::path(role, format!("M{tip}L{left}A8 8 0 1 1 {right}Z"), style)
     }
 
     /// Returns a box around cells, which hides the lines behind them.
-    pub fn frame(area: Rect, style: Style) -> Self {
+    pub(crate) fn frame(area: Rect, style: Style) -> Self {
         let [left, right] = [f64::from(area.x) + 0.5, f64::from(area.right()) - 0.5];
         let [top, bottom] = [area.y, area.bottom()].map(f64::from);
         let start = [left.midpoint(right), top];
@@ -82,7 +82,7 @@ impl Shape {
         )
     }
 
-    pub fn text(
+    pub(crate) fn text(
         role: &'static str,
         key: String,
         text: String,
@@ -115,21 +115,21 @@ const CORNER: f64 = 8.0;
 
 /// The shapes of a frame, in the order of drawing. `None` while lines go into the cells.
 #[derive(Debug, Default)]
-pub struct DrawnShapes(Box<Mutex<Option<Vec<Shape>>>>);
+pub(crate) struct DrawnShapes(Box<Mutex<Option<Vec<Shape>>>>);
 
 impl DrawnShapes {
     /// Draws a frame, and returns its shapes too.
-    pub fn collect<T>(&self, draw: impl FnOnce() -> T) -> (T, Vec<Shape>) {
+    pub(crate) fn collect<T>(&self, draw: impl FnOnce() -> T) -> (T, Vec<Shape>) {
         *self.list() = Some(Vec::new());
         let drawn = draw();
         (drawn, self.list().take().unwrap_or_default())
     }
 
-    pub fn are_wanted(&self) -> bool {
+    pub(crate) fn are_wanted(&self) -> bool {
         self.list().is_some()
     }
 
-    pub fn add(&self, shape: Shape) {
+    pub(crate) fn add(&self, shape: Shape) {
         if let Some(list) = &mut *self.list() {
             list.push(shape);
         }

@@ -7,7 +7,7 @@ use epaxos_protocol::id::InstanceId;
 
 /// The positions of the instances with a connection to the selected one.
 #[derive(Debug, Default)]
-pub struct Surroundings {
+pub(crate) struct Surroundings {
     /// The instance itself, its rival, its component, the dependencies that it lists, and its nearest
     /// neighbour on each side. The most important one comes first.
     pub needed: Vec<usize>,
@@ -19,14 +19,14 @@ pub struct Surroundings {
 
 /// A dependency that the selected instance lists, and that has no arrow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Stub {
+pub(crate) struct Stub {
     pub reason: StubReason,
     pub id: InstanceId,
 }
 
 /// Why a dependency has no arrow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum StubReason {
+pub(crate) enum StubReason {
     /// The picture has no room for its node or its line.
     NoRoom,
     /// It does not interfere, for example because it has become a no-op.
@@ -37,7 +37,7 @@ pub enum StubReason {
 
 impl Surroundings {
     /// Returns the surroundings of the instance at a position, whose story names `rival`.
-    pub fn of(order: &InstanceOrder, position: usize, rival: Option<InstanceId>) -> Self {
+    pub(crate) fn of(order: &InstanceOrder, position: usize, rival: Option<InstanceId>) -> Self {
         let (before, has_all_before) = neighbours(order, position, (0..position).rev());
         let (after, has_all_after) = neighbours(order, position, position + 1..order.count());
         let own = order.instance(position);
@@ -102,7 +102,7 @@ fn neighbours(
 }
 
 /// Returns the stubs of the instance at a position, sorted by their reason.
-pub fn stubs(
+pub(crate) fn stubs(
     order: &InstanceOrder,
     position: usize,
     has_arrow: impl Fn(InstanceId) -> bool,

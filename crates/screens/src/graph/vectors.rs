@@ -9,7 +9,7 @@ use crate::graph::shapes::{DrawnShapes, Place, Shape};
 use crate::theme::Theme;
 
 /// Replaces the edges in the cells by shapes. The captions have already kept clear of those cells.
-pub fn replace_edges(
+pub(crate) fn replace_edges(
     picture: &GraphPicture,
     buffer: &mut Buffer,
     area: Rect,

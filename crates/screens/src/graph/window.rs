@@ -16,10 +16,10 @@ use crate::text;
 use epaxos_protocol::id::InstanceId;
 
 /// The positions of the shown instances in their order, and the places of their labels.
-pub type Shown = (Vec<usize>, Arrangement);
+pub(crate) type Shown = (Vec<usize>, Arrangement);
 
 /// The instances near a position, from which a picture takes as many as fit.
-pub struct GraphWindow<'a> {
+pub(crate) struct GraphWindow<'a> {
     order: &'a InstanceOrder<'a>,
     size: Point,
     /// The position that the picture must show.
@@ -33,7 +33,7 @@ pub struct GraphWindow<'a> {
 
 impl<'a> GraphWindow<'a> {
     /// Collects the instances around a position.
-    pub fn new(
+    pub(crate) fn new(
         order: &'a InstanceOrder<'a>,
         size: Point,
         focus: usize,
@@ -72,12 +72,12 @@ impl<'a> GraphWindow<'a> {
     }
 
     /// Returns the label of a shown instance.
-    pub fn label(&self, position: usize, form: LabelForm) -> String {
+    pub(crate) fn label(&self, position: usize, form: LabelForm) -> String {
         self.nodes[&position].1[form as usize].clone()
     }
 
     /// Shows all instances with the widest spacing that has room for them, and that `zoom` allows.
-    pub fn whole(&self, zoom: usize) -> Option<Shown> {
+    pub(crate) fn whole(&self, zoom: usize) -> Option<Shown> {
         let all: Vec<usize> = (0..self.order.count().min(NODES_MAX + 1)).collect();
         if self.near.len() != self.order.count() {
             return None;
@@ -89,7 +89,7 @@ impl<'a> GraphWindow<'a> {
 
     /// Fills the picture in three rounds: with what the selection needs, with its other neighbours, and
     /// with the instances around the focus.
-    pub fn part(&self, zoom: usize, first: Option<usize>) -> Option<Shown> {
+    pub(crate) fn part(&self, zoom: usize, first: Option<usize>) -> Option<Shown> {
         let (spacing, needed) = self.spacing_for_needed(zoom)?;
         let mut connected = self.surroundings.connected.clone();
         connected.push(self.focus);
@@ -118,7 +118,7 @@ impl<'a> GraphWindow<'a> {
     }
 
     /// Shows as many of the needed instances as fit, one in each row. `None` for a zoom that asks for more.
-    pub fn fan(&self, zoom: usize) -> Option<Shown> {
+    pub(crate) fn fan(&self, zoom: usize) -> Option<Shown> {
         let needed = &self.surroundings.needed;
         (1..=needed.len().min(*FAN_ROWS.get(zoom)?)).rev().find_map(|count| {
             let mut positions = needed[..count].to_vec();
@@ -165,7 +165,7 @@ impl<'a> GraphWindow<'a> {
     }
 
     /// Shows the component of the focus as a ring, or as many of its members as fit.
-    pub fn ring(&self) -> Option<Shown> {
+    pub(crate) fn ring(&self) -> Option<Shown> {
         let component = self.order.component(self.focus)?;
         let is_member = |position: &usize| self.nodes[position].0.component == Some(component);
         let members: Vec<usize> = self.near.clone().filter(is_member).collect();
@@ -225,10 +225,10 @@ const LEVELS: [usize; ZOOM_MAX + 1] = [4, 5, 8, 12, 14];
 const FAN_ROWS: [usize; ZOOM + 1] = [3, 5, NODES_MAX];
 
 /// The default zoom. A higher one shows more instances.
-pub const ZOOM: usize = 2;
+pub(crate) const ZOOM: usize = 2;
 
 /// The highest zoom.
-pub const ZOOM_MAX: usize = 4;
+pub(crate) const ZOOM_MAX: usize = 4;
 
 /// The most instances on a ring.
 const RING_MAX: usize = 12;

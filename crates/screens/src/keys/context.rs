@@ -23,7 +23,7 @@ pub enum KeyContext {
 
 impl KeyContext {
     /// Returns the name of the context in key files.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Always => "always",
             Self::Normal => "normal",
@@ -37,7 +37,7 @@ impl KeyContext {
     }
 
     /// Whether the user can type text in this context.
-    pub fn is_typed_in(self) -> bool {
+    pub(crate) fn is_typed_in(self) -> bool {
         matches!(self, Self::Always | Self::Prompt | Self::Filter | Self::Palette)
     }
 }

@@ -33,7 +33,7 @@ impl Keyboard {
     }
 
     /// Returns the character that the same key types on an English keyboard, if it is known.
-    pub fn english(&self, typed: char) -> Option<char> {
+    pub(crate) fn english(&self, typed: char) -> Option<char> {
         if typed.is_ascii() {
             return None;
         }

@@ -14,7 +14,7 @@ pub struct KeyPress {
 
 impl KeyPress {
     /// Returns the key of an event, or `None` if the event has a modifier that no binding can have.
-    pub fn pressed(event: &KeyEvent) -> Option<Self> {
+    pub(crate) fn pressed(event: &KeyEvent) -> Option<Self> {
         let rest = event.modifiers - KeyModifiers::SHIFT - KeyModifiers::CONTROL;
         let ctrl = event.modifiers.contains(KeyModifiers::CONTROL);
         let code = match event.code {
@@ -28,7 +28,7 @@ impl KeyPress {
     /// Returns the corresponding key of an English keyboard, if this is a character of another
     /// script.
     #[must_use]
-    pub fn in_english(self, keyboard: &Keyboard) -> Option<Self> {
+    pub(crate) fn in_english(self, keyboard: &Keyboard) -> Option<Self> {
         let KeyCode::Char(typed) = self.code else { return None };
         let english = keyboard.english(typed)?;
         let english = if self.ctrl { english.to_ascii_lowercase() } else { english };
@@ -47,7 +47,7 @@ impl KeyPress {
     }
 
     /// Whether the key types a character.
-    pub fn is_text(self) -> bool {
+    pub(crate) fn is_text(self) -> bool {
         matches!(self.code, KeyCode::Char(_)) && !self.ctrl
     }
 }

@@ -7,8 +7,7 @@ use crate::keys::context::KeyContext;
 use crate::keys::press::KeyPress;
 
 /// A row of the table. See [`Binding`](crate::keys::Binding) for the fields.
-#[expect(missing_docs, reason = "the fields are those of a binding")]
-pub struct TableRow {
+pub(crate) struct TableRow {
     pub context: KeyContext,
     pub keys: &'static [KeyPress],
     pub command: UiCommand,
@@ -17,22 +16,22 @@ pub struct TableRow {
 }
 
 /// Returns the key of a character.
-pub const fn char(c: char) -> KeyPress {
+pub(crate) const fn char(c: char) -> KeyPress {
     KeyPress { code: KeyCode::Char(c), ctrl: false }
 }
 
 /// Returns the key of a character with Ctrl.
-pub const fn ctrl(c: char) -> KeyPress {
+pub(crate) const fn ctrl(c: char) -> KeyPress {
     KeyPress { code: KeyCode::Char(c), ctrl: true }
 }
 
 /// Returns a key without Ctrl.
-pub const fn key(code: KeyCode) -> KeyPress {
+const fn key(code: KeyCode) -> KeyPress {
     KeyPress { code, ctrl: false }
 }
 
 /// Returns a row of a table.
-pub const fn bind(
+pub(crate) const fn bind(
     context: KeyContext,
     keys: &'static [KeyPress],
     command: UiCommand,
@@ -43,31 +42,31 @@ pub const fn bind(
 }
 
 /// The key Enter.
-pub const ENTER: KeyPress = key(KeyCode::Enter);
+pub(crate) const ENTER: KeyPress = key(KeyCode::Enter);
 /// The key Esc.
-pub const ESC: KeyPress = key(KeyCode::Esc);
+pub(crate) const ESC: KeyPress = key(KeyCode::Esc);
 /// The key Up.
-pub const UP: KeyPress = key(KeyCode::Up);
+pub(crate) const UP: KeyPress = key(KeyCode::Up);
 /// The key Down.
-pub const DOWN: KeyPress = key(KeyCode::Down);
+pub(crate) const DOWN: KeyPress = key(KeyCode::Down);
 /// The key Left.
-pub const LEFT: KeyPress = key(KeyCode::Left);
+pub(crate) const LEFT: KeyPress = key(KeyCode::Left);
 /// The key Right.
-pub const RIGHT: KeyPress = key(KeyCode::Right);
+pub(crate) const RIGHT: KeyPress = key(KeyCode::Right);
 /// The key Tab.
-pub const TAB: KeyPress = key(KeyCode::Tab);
+const TAB: KeyPress = key(KeyCode::Tab);
 /// The key Back Tab.
-pub const BACK_TAB: KeyPress = key(KeyCode::BackTab);
+pub(crate) const BACK_TAB: KeyPress = key(KeyCode::BackTab);
 /// The key Page Up.
-pub const PAGE_UP: KeyPress = key(KeyCode::PageUp);
+pub(crate) const PAGE_UP: KeyPress = key(KeyCode::PageUp);
 /// The key Page Down.
-pub const PAGE_DOWN: KeyPress = key(KeyCode::PageDown);
+pub(crate) const PAGE_DOWN: KeyPress = key(KeyCode::PageDown);
 /// The key Home.
-pub const HOME: KeyPress = key(KeyCode::Home);
+const HOME: KeyPress = key(KeyCode::Home);
 /// The key End.
-pub const END: KeyPress = key(KeyCode::End);
+const END: KeyPress = key(KeyCode::End);
 /// The key F1.
-pub const F1: KeyPress = key(KeyCode::F(1));
+const F1: KeyPress = key(KeyCode::F(1));
 
 use KeyContext::{Always, Filter, Normal, Output, Palette, Prompt, Why as Answer};
 use UiCommand::{
@@ -79,7 +78,7 @@ use UiCommand::{
 };
 
 /// The bindings that apply in every pane, the most general first.
-pub const GLOBAL: &[TableRow] = &[
+pub(crate) const GLOBAL: &[TableRow] = &[
     bind(Always, &[F1], OpenPalette, "", "Search the available commands and keys"),
     bind(Always, &[ctrl('s')], Save, "", "Save a picture of the screen to a file"),
     bind(Always, &[ctrl('l')], Redraw, "", "Redraw the screen"),
@@ -229,7 +228,7 @@ pub const GLOBAL: &[TableRow] = &[
 ];
 
 /// The bindings for the answer to a question.
-pub const ANSWER: &[TableRow] = &[
+pub(crate) const ANSWER: &[TableRow] = &[
     bind(Answer, &[ENTER], FollowLink, "go there", "Go to the evidence for the selected clause"),
     bind(Answer, &[UP, char('k')], Go(Movement::Up), "", "Select the previous clause"),
     bind(Answer, &[DOWN, char('j')], Go(Movement::Down), "clause", "Select the next clause"),
@@ -240,7 +239,7 @@ pub const ANSWER: &[TableRow] = &[
 ];
 
 /// The bindings for text fields and windows.
-pub const TEXT: &[TableRow] = &[
+pub(crate) const TEXT: &[TableRow] = &[
     bind(Prompt, &[ENTER], Enter, "run", "Run the command; without one, step a paused cluster"),
     bind(Prompt, &[TAB], Complete, "complete", "Complete the word, or try the next completion"),
     bind(Prompt, &[BACK_TAB], CompleteBack, "", "Try the previous completion of the word"),

@@ -20,7 +20,7 @@ pub struct CommandOutput {
 
 impl CommandOutput {
     /// Creates a window at the start of the output.
-    pub fn new(title: String, lines: Vec<String>) -> Self {
+    pub(crate) fn new(title: String, lines: Vec<String>) -> Self {
         Self { title, lines, place: ListState::default(), wrapped: Vec::new(), columns: 0 }
     }
 
@@ -31,7 +31,7 @@ impl CommandOutput {
 
     /// Adapts the output to the size of the window. Wraps the lines only if the width has changed,
     /// because a line can be as long as the run.
-    pub fn sync(&mut self, columns: usize, rows: usize) {
+    pub(crate) fn sync(&mut self, columns: usize, rows: usize) {
         if self.columns != columns {
             self.columns = columns;
             self.wrapped = self.lines.iter().flat_map(|line| text::fold(line, columns)).collect();

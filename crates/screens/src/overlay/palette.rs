@@ -48,7 +48,7 @@ pub struct PaletteColumns {
 impl PaletteColumns {
     /// Returns the description of an entry, wrapped to the width of its column. The palette never
     /// truncates it, because it is the manual of the commands.
-    pub fn about(&self, entry: &PaletteEntry) -> Vec<String> {
+    pub(crate) fn about(&self, entry: &PaletteEntry) -> Vec<String> {
         text::wrap(&entry.description(), self.about)
     }
 }
@@ -96,12 +96,12 @@ impl PaletteEntry {
     }
 
     /// Returns the command with its arguments, as typed at the prompt.
-    pub fn name(&self) -> String {
+    fn name(&self) -> String {
         format!(":{} {}", self.command, self.arguments).trim_end().to_owned()
     }
 
     /// Returns the text of the name column: the command, and its arguments if they are short.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         if self.is_long() { format!(":{}", self.command) } else { self.name() }
     }
 
@@ -188,7 +188,7 @@ fn of_binding(binding: &Binding, cx: &Context) -> (Place, PaletteEntry) {
 impl Palette {
     /// Lists the commands with keys in these contexts, and all others, as far as `can_execute` accepts
     /// them. The first context with a command provides its keys.
-    pub fn new(
+    pub(crate) fn new(
         cx: &Context,
         contexts: impl IntoIterator<Item = KeyContext>,
         can_execute: impl Fn(UiCommand) -> bool,
@@ -238,13 +238,13 @@ impl Palette {
     }
 
     /// Processes a key that edits the query.
-    pub fn edit(&mut self, key: KeyEvent) {
+    pub(crate) fn edit(&mut self, key: KeyEvent) {
         self.query.edit(key);
         self.search();
     }
 
     /// Inserts pasted text into the query.
-    pub fn insert(&mut self, text: &str) {
+    pub(crate) fn insert(&mut self, text: &str) {
         self.query.insert(text);
         self.search();
     }
@@ -334,12 +334,12 @@ impl Palette {
     }
 
     /// Returns the effect of the selected entry.
-    pub fn selected(&self) -> Option<&PaletteChoice> {
+    pub(crate) fn selected(&self) -> Option<&PaletteChoice> {
         self.entry(self.place.selected).map(|entry| &entry.choice)
     }
 
     /// Moves the selection. A page has as many entries as are visible.
-    pub fn go(&mut self, to: Movement) {
+    pub(crate) fn go(&mut self, to: Movement) {
         let mut free = self.size.1;
         let visible = self.heights(self.place.offset).take_while(|height| {
             let fits = *height <= free;
@@ -351,7 +351,7 @@ impl Palette {
     }
 
     /// Selects the entry at a row of the window. Returns whether the row has an entry.
-    pub fn select_row(&mut self, row: usize) -> bool {
+    pub(crate) fn select_row(&mut self, row: usize) -> bool {
         let (mut index, mut top) = (self.place.offset, 0);
         for height in self.heights(index) {
             if top + height > row {
@@ -367,7 +367,7 @@ impl Palette {
     }
 
     /// Sets the size of the list in columns and rows, and keeps the selection visible.
-    pub fn resize(&mut self, width: usize, height: usize) {
+    pub(crate) fn resize(&mut self, width: usize, height: usize) {
         self.size = (width, height);
         let heights: Vec<usize> = self.heights(0).collect();
         let rows = |from: usize, to: usize| heights[from..to].iter().sum::<usize>();

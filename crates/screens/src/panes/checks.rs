@@ -25,7 +25,7 @@ use epaxos_core::observe::fields::EventFields;
 const CONTEXT: KeyContext = KeyContext::Pane("checks");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[bind(
+pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     UiCommand::Open,

@@ -47,7 +47,7 @@ use epaxos_protocol::id::{MessageId, ReplicaId};
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[bind(
+pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     UiCommand::Open,

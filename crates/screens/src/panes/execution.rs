@@ -41,7 +41,7 @@ use epaxos_protocol::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("execution");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[bind(
+pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     UiCommand::Open,

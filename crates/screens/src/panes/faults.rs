@@ -15,7 +15,7 @@ mod keys;
 mod matrix;
 mod words;
 
-pub use crate::panes::faults::keys::KEYS;
+pub(crate) use crate::panes::faults::keys::KEYS;
 
 use std::time::Duration;
 

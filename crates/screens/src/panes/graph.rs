@@ -32,7 +32,7 @@ use epaxos_protocol::message::MessageKind;
 const CONTEXT: KeyContext = KeyContext::Pane("graph");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],

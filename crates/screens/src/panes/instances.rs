@@ -26,7 +26,7 @@ use epaxos_protocol::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("instances");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the details of the selected instance"),
     bind(CONTEXT, &[RIGHT], UiCommand::Go(Movement::Right), "", "Select the next slot"),
 ];

@@ -2,7 +2,7 @@
 //! lesson is a branch like any other, so all screens show it. Changes to it start another branch.
 //! The pane also lists the challenges, and shows the page of the active one.
 
-pub mod active;
+pub(crate) mod active;
 mod challenge_page;
 mod challenges;
 mod in_page;
@@ -29,7 +29,7 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 pub(crate) use crate::panes::lesson::list::Listed;
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER, char('n'), char('.'), RIGHT],
@@ -67,7 +67,7 @@ pub struct LessonPane {
 
 impl LessonPane {
     /// Offers lessons instead of the displayed cluster. Starts the chosen one, or shows the list.
-    pub fn start(
+    pub(crate) fn start(
         &mut self,
         lessons: Vec<(String, Lesson)>,
         chosen: Option<usize>,

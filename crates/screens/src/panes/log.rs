@@ -20,7 +20,7 @@ use crate::theme::Theme;
 const CONTEXT: KeyContext = KeyContext::Pane("log");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(CONTEXT, &[UP], UiCommand::LogWidget(LogKey::Up), "", "Select the previous target"),
     bind(CONTEXT, &[DOWN], UiCommand::LogWidget(LogKey::Down), "target", "Select the next target"),
     bind(

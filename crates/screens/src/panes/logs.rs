@@ -33,7 +33,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 const CONTEXT: KeyContext = KeyContext::Pane("logs");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the details of the selected instance"),
     bind(CONTEXT, &[RIGHT], UiCommand::Go(Movement::Right), "", "Go to the next replica"),
 ];

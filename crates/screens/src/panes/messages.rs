@@ -32,7 +32,7 @@ use epaxos_protocol::message::Message;
 const CONTEXT: KeyContext = KeyContext::Pane("messages");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],

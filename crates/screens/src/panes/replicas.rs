@@ -26,7 +26,7 @@ use epaxos_protocol::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("replicas");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[bind(
+pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     UiCommand::Open,

@@ -10,7 +10,7 @@
 //!         │       │◁┄OK R0.0┄┄┄│         │      in flight; DIFF if it differs from the proposal
 //! ```
 
-pub mod rows;
+pub(crate) mod rows;
 
 mod arrow;
 mod diagram;
@@ -51,7 +51,7 @@ use epaxos_protocol::id::InstanceId;
 const CONTEXT: KeyContext = KeyContext::Pane("space-time");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
@@ -115,7 +115,7 @@ pub struct SpaceTimePane {
 
 impl SpaceTimePane {
     /// Returns the instance of the selected event.
-    pub fn event_instance(&self, view: &View) -> Option<InstanceId> {
+    fn event_instance(&self, view: &View) -> Option<InstanceId> {
         match self.rows.flight(view) {
             Some(flight) => flight.envelope.message.instance().real(),
             None => instance_of(self.rows.entry(view)?),
@@ -123,7 +123,7 @@ impl SpaceTimePane {
     }
 
     /// Returns the steps and lanes on the screen, with the zoom and the selection.
-    pub fn visible_part(&self, place: Placement, cx: &Context) -> DiagramPart {
+    pub(crate) fn visible_part(&self, place: Placement, cx: &Context) -> DiagramPart {
         let (rows, zoom) = (&self.rows, self.rows.zoom());
         let (height, _) = rows.division(place.height(HEADINGS));
         let visible = rows.rows().iter().skip(rows.place().offset).take(rows.page(height));

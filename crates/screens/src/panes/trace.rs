@@ -1,6 +1,6 @@
 //! The trace: a line for each event.
 
-pub mod list;
+pub(crate) mod list;
 
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
@@ -30,7 +30,7 @@ use epaxos_protocol::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("trace");
 
 /// The keys of the pane.
-pub const KEYS: &[TableRow] =
+pub(crate) const KEYS: &[TableRow] =
     &[bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the instance of the selected line")];
 
 /// The list of trace lines.

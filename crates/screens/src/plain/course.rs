@@ -33,7 +33,7 @@ pub(super) enum Course {
 
 impl Course {
     /// Returns what is new in the list, the challenge or the lesson. A lesson goes on to its next question.
-    pub fn news(&mut self, app: &mut App) -> Vec<String> {
+    pub(crate) fn news(&mut self, app: &mut App) -> Vec<String> {
         let pane = &app.screens.panes.lesson;
         if pane.listed().is_some() {
             let is_new = std::mem::replace(self, Self::List) != Self::List;
@@ -60,7 +60,7 @@ impl Course {
     }
 
     /// Returns the remaining pages of the lesson, without answers.
-    pub fn rest_of_lesson(&mut self, app: &mut App) -> Vec<String> {
+    pub(crate) fn rest_of_lesson(&mut self, app: &mut App) -> Vec<String> {
         let mut lines = Vec::new();
         while app.screens.panes.lesson.shown_lesson().is_some_and(|active| !active.is_complete()) {
             turn_page(app);

@@ -28,7 +28,7 @@ pub(super) struct Turn {
 
 impl Turn {
     /// Begins the turn of a command that goes to the cluster.
-    pub fn begin(&mut self, command: &ScriptCommand, proposals: &mut Proposals) {
+    pub(crate) fn begin(&mut self, command: &ScriptCommand, proposals: &mut Proposals) {
         if command.is_read_only() {
             return;
         }
@@ -39,19 +39,19 @@ impl Turn {
         }
     }
 
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.waited = Some(Duration::ZERO);
     }
 
     /// Lets time pass. Returns whether the wait has just become long enough to explain it.
-    pub fn pass(&mut self, time: Duration) -> bool {
+    pub(crate) fn pass(&mut self, time: Duration) -> bool {
         let Some(waited) = &mut self.waited else { return false };
         let before = mem::replace(waited, *waited + time);
         before < NOTICEABLE && *waited >= NOTICEABLE
     }
 
     /// Ends the turn if nothing is left to wait for, or if its time is up.
-    pub fn check(&mut self, proposals: &mut Proposals, view: &View, wait: Wait) {
+    pub(crate) fn check(&mut self, proposals: &mut Proposals, view: &View, wait: Wait) {
         let Some(waited) = self.waited else { return };
         let conditions = &view.conditions;
         // A later line may have to release what a rule holds.
@@ -73,7 +73,7 @@ impl Turn {
         }
     }
 
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.waited.is_none()
     }
 }

@@ -32,7 +32,7 @@ pub(crate) enum Reach {
 
 impl Edit {
     /// Returns what a key does. Shift never matters, since only some terminals report it.
-    pub fn of(key: KeyEvent) -> Option<Self> {
+    pub(crate) fn of(key: KeyEvent) -> Option<Self> {
         use KeyCode::{Backspace, Char, Delete, End, Home, Left, Right};
         const PLAIN: KeyModifiers = KeyModifiers::NONE;
         const CTRL: KeyModifiers = KeyModifiers::CONTROL;
@@ -87,7 +87,7 @@ pub(super) struct Editor {
 
 impl Editor {
     /// Edits a line whose cursor is at this byte.
-    pub fn apply(&mut self, edit: Edit, input: &mut Input, cursor: usize) {
+    pub(crate) fn apply(&mut self, edit: Edit, input: &mut Input, cursor: usize) {
         let was_killing = std::mem::replace(&mut self.is_killing, matches!(edit, Edit::Kill(_)));
         let mut text = input.value().to_owned();
         let cursor = match edit {

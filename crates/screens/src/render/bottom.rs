@@ -20,7 +20,7 @@ use crate::render::narration;
 use crate::text;
 
 /// Draws the last message at the end of an area, and the narration above it.
-pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
+pub(crate) fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let cx = &app.context;
     let (sentence, style) = sentence(app, frame.area()).unwrap_or_default();
     let lines = lines(&sentence, area.width, app);

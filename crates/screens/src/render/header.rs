@@ -32,7 +32,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::rules::removed::RemovedRule;
 
 /// Draws the state of the cluster.
-pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
+pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
     let is_first_screen = cx.view.log.is_empty() && welcome::is_due(cx);
@@ -483,7 +483,7 @@ fn name(rule: &Filter) -> String {
 }
 
 /// Draws the tabs of the screens.
-pub fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Context) {
+pub(crate) fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Context) {
     let theme = cx.theme();
     let mut rest = area;
     for (screen, tab) in tabs(shown, area, cx) {

@@ -17,7 +17,7 @@ use crate::render::actions;
 use crate::render::player::Control;
 
 /// Draws the available keys, as many as fit.
-pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
+pub(crate) fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
     let area = split(area, 1).1;
     if app.context.is_in_demo() {
         return render_demo(frame, area, app);

@@ -26,11 +26,11 @@ pub(crate) enum Control {
 }
 
 impl Control {
-    pub const ALL: [Self; 6] =
+    pub(crate) const ALL: [Self; 6] =
         [Self::Back, Self::Play, Self::Step, Self::Slower, Self::Faster, Self::Now];
 
     /// On the page of a lesson, a step is one of the lesson.
-    pub fn command(self, app: &App) -> UiCommand {
+    pub(crate) fn command(self, app: &App) -> UiCommand {
         let turns_pages = app.screens.shown == Screen::Lesson && app.context.showing().is_lesson();
         match self {
             Self::Back if turns_pages => UiCommand::PreviousPart,
@@ -45,7 +45,7 @@ impl Control {
     }
 
     /// Returns the offer, with the first key that works now and fits its cells.
-    pub fn offer(self, app: &App) -> Offer {
+    pub(crate) fn offer(self, app: &App) -> Offer {
         let cx = &app.context;
         let command = self.command(app);
         let label = match self {

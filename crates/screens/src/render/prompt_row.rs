@@ -19,7 +19,7 @@ use crate::screens::layout::has_key_bar;
 use crate::text;
 
 /// Draws the prompt, or the filter while one is typed.
-pub fn render(frame: &mut Frame, area: Rect, app: &App) {
+pub(crate) fn render(frame: &mut Frame, area: Rect, app: &App) {
     let cx = &app.context;
     let theme = cx.theme();
     if area.is_empty() {

@@ -20,7 +20,7 @@ use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::ReplicaId;
 
 /// Draws as many steps as fit around the current position, and a slider for the whole run.
-pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
+pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let (steps, slider) = parts(area);
     if !steps.is_empty() {
         let line: Line = cells(cx, steps.width.into()).into_iter().map(|cell| cell.span).collect();
@@ -31,7 +31,7 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
 
 /// Returns the step at a position on the screen, as the number of steps up to and including it. On
 /// the slider, the result corresponds to the place along it.
-pub fn place_at(cx: &Context, place: Position, area: Rect) -> Option<u64> {
+pub(crate) fn place_at(cx: &Context, place: Position, area: Rect) -> Option<u64> {
     let (steps, slider) = parts(area);
     if slider.contains(place) {
         let along = u64::from(place.x - slider.x);

@@ -86,7 +86,7 @@ impl Panes {
     }
 
     /// Returns a pane for changes.
-    pub fn get_mut(&mut self, id: PaneId) -> &mut dyn Pane {
+    pub(crate) fn get_mut(&mut self, id: PaneId) -> &mut dyn Pane {
         match id {
             PaneId::Cluster => &mut self.cluster,
             PaneId::Logs => &mut self.logs,

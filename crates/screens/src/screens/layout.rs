@@ -98,7 +98,7 @@ impl Layout {
     }
 
     /// Returns the place of a pane, whether it is visible or not.
-    pub fn place(&self, pane: PaneId, focus: PaneId) -> Placement {
+    pub(crate) fn place(&self, pane: PaneId, focus: PaneId) -> Placement {
         let is_graph = self.order.contains(&PaneId::Execution);
         // A lesson gives the reasons itself, and may just be asking for one.
         let answer =
@@ -116,7 +116,7 @@ impl Layout {
     }
 
     /// Returns the pane at a position.
-    pub fn pane_at(&self, place: Position) -> Option<PaneId> {
+    pub(crate) fn pane_at(&self, place: Position) -> Option<PaneId> {
         self.panes.iter().rfind(|(_, area)| area.contains(place)).map(|(pane, _)| *pane)
     }
 }
@@ -241,7 +241,7 @@ fn store_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
 }
 
 /// The minimum size of the terminal, in columns and rows.
-pub const MIN_SIZE: (u16, u16) = (MIN_WIDTH, MIN_HEIGHT);
+pub(crate) const MIN_SIZE: (u16, u16) = (MIN_WIDTH, MIN_HEIGHT);
 
 const MIN_WIDTH: u16 = 60;
 

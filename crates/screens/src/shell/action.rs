@@ -13,7 +13,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// A command with its arguments. This enum is not exported, so it can grow.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Action {
+pub(crate) enum Action {
     /// Execute a command on the displayed cluster.
     Script(ScriptCommand),
     /// Do what a key does.
@@ -54,7 +54,7 @@ pub enum Action {
 
 /// A way on in a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Onward {
+pub(crate) enum Onward {
     Hint,
     Solution,
     RealRule,
@@ -63,7 +63,7 @@ pub enum Onward {
 
 impl Onward {
     /// Returns the name of its command.
-    pub const fn label(self) -> &'static str {
+    pub(crate) const fn label(self) -> &'static str {
         match self {
             Self::Hint => "hint",
             Self::Solution => "solution",

@@ -7,7 +7,7 @@ use epaxos_protocol::id::{ParseIdError, ReplicaId};
 
 /// Why the arguments of a command are refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ArgumentError {
+pub(crate) enum ArgumentError {
     /// This is missing, such as "a replica".
     Missing(&'static str),
     /// This word follows the last argument.
@@ -29,7 +29,7 @@ impl From<ParseIdError> for ArgumentError {
 }
 
 /// The arguments that a row has not read yet.
-pub struct Arguments<'a> {
+pub(crate) struct Arguments<'a> {
     text: &'a str,
     /// `None` if a quotation mark is not closed.
     words: Option<VecDeque<String>>,
@@ -45,48 +45,48 @@ impl<'a> Arguments<'a> {
     }
 
     /// Reads all arguments as one text, which may be empty.
-    pub fn text(&mut self) -> &'a str {
+    pub(crate) fn text(&mut self) -> &'a str {
         self.words = Some(VecDeque::new());
         self.text
     }
 
     /// Reads all arguments as one text. `what` describes it for the error, as in "a file".
-    pub fn needed_text(&mut self, what: &'static str) -> Result<&'a str, ArgumentError> {
+    pub(crate) fn needed_text(&mut self, what: &'static str) -> Result<&'a str, ArgumentError> {
         Some(self.text()).filter(|text| !text.is_empty()).ok_or(ArgumentError::Missing(what))
     }
 
     /// Reads the next word, if there is one.
-    pub fn word(&mut self) -> Result<Option<String>, ArgumentError> {
+    pub(crate) fn word(&mut self) -> Result<Option<String>, ArgumentError> {
         let unclosed = || "a quotation mark is not closed".to_owned();
         Ok(self.words.as_mut().ok_or_else(unclosed)?.pop_front())
     }
 
     /// Reads the next word. `what` describes it for the error, as in "a branch".
-    pub fn needed_word(&mut self, what: &'static str) -> Result<String, ArgumentError> {
+    pub(crate) fn needed_word(&mut self, what: &'static str) -> Result<String, ArgumentError> {
         self.word()?.ok_or(ArgumentError::Missing(what))
     }
 
     /// Reads all remaining words.
-    pub fn words(&mut self) -> Result<Vec<String>, ArgumentError> {
+    pub(crate) fn words(&mut self) -> Result<Vec<String>, ArgumentError> {
         std::iter::from_fn(|| self.word().transpose()).collect()
     }
 
     /// Reads the next word if it is this one.
-    pub fn keyword(&mut self, keyword: &str) -> bool {
+    pub(crate) fn keyword(&mut self, keyword: &str) -> bool {
         let words =
             self.words.as_mut().filter(|words| words.front().is_some_and(|first| first == keyword));
         words.and_then(VecDeque::pop_front).is_some()
     }
 
     /// Reads a replica. The action can rely on its existence in the displayed cluster.
-    pub fn replica(&mut self) -> Result<ReplicaId, ArgumentError> {
+    pub(crate) fn replica(&mut self) -> Result<ReplicaId, ArgumentError> {
         let replica = self.needed_word("a replica")?.parse()?;
         self.replicas.push(replica);
         Ok(replica)
     }
 
     /// Reads all arguments as the goal of a search.
-    pub fn goal(&mut self) -> Result<Goal, ArgumentError> {
+    pub(crate) fn goal(&mut self) -> Result<Goal, ArgumentError> {
         let goal = Goal::parse(self.needed_text("a goal")?)?;
         self.replicas.extend(goal.replicas());
         Ok(goal)

@@ -54,7 +54,7 @@ fn names(begun: &str, known: &KnownNames) -> Vec<String> {
 }
 
 /// Returns the longest common prefix.
-pub fn common_prefix(candidates: &[String]) -> String {
+pub(crate) fn common_prefix(candidates: &[String]) -> String {
     let Some(first) = candidates.first() else { return String::new() };
     let mut common = first.as_str();
     for candidate in candidates {

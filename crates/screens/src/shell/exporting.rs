@@ -20,7 +20,7 @@ const COMPARISON: &str = "comparison";
 
 impl ExportFormat {
     /// Returns the names of all formats.
-    pub fn names() -> Vec<String> {
+    pub(crate) fn names() -> Vec<String> {
         let branch = BranchFormat::ALL.into_iter().map(|format| format.name().to_owned());
         Format::ALL
             .into_iter()
@@ -85,7 +85,7 @@ pub struct Export {
 
 impl Export {
     /// Parses a format and an optional file name.
-    pub fn parse(words: &str, replace: bool) -> Result<Self, String> {
+    pub(crate) fn parse(words: &str, replace: bool) -> Result<Self, String> {
         let (format, file) = words.split_once(char::is_whitespace).unwrap_or((words, ""));
         let format = ExportFormat::parse(format)?;
         let file = file.trim();

@@ -53,7 +53,7 @@ pub fn terms() -> impl Iterator<Item = Term> {
 
 /// Explains everything that the pane with these titles shows, one line a term. Terms that few other
 /// panes show come first.
-pub fn explain(titles: &[&str]) -> Vec<String> {
+pub(crate) fn explain(titles: &[&str]) -> Vec<String> {
     let shows = |term: &Term| term.panes().any(|own| own == ALL || titles.contains(&own));
     let mut terms: Vec<Term> = terms().filter(shows).collect();
     terms.sort_by_key(|term| match term.panes {

@@ -15,7 +15,7 @@ use epaxos_core::script::session;
 type Example = (&'static str, &'static str);
 
 /// The overview. The palette begins with these commands too.
-pub const ESSENTIALS: &[Example] = &[
+pub(crate) const ESSENTIALS: &[Example] = &[
     ("put x 1", "write a value; get x reads it"),
     ("put x 2 @R1", "let R1 lead; in a pause, two writes of x conflict"),
     ("slow", "let every message take a visible time"),
@@ -32,7 +32,7 @@ pub const ESSENTIALS: &[Example] = &[
 ];
 
 /// The overview in a challenge, which refuses most of the essentials.
-pub const IN_CHALLENGE: &[Example] = &[
+pub(crate) const IN_CHALLENGE: &[Example] = &[
     ("step", "deliver the oldest message"),
     ("deliver all", "deliver messages until none is left"),
     ("undo", "take back your last move"),
@@ -51,13 +51,13 @@ const ALL: &str = "all";
 const COLUMNS: usize = 78;
 
 /// Returns the row of an example.
-pub fn row_of((example, _): &Example) -> &'static Row {
+pub(crate) fn row_of((example, _): &Example) -> &'static Row {
     let row = Row::named(example).or_else(|| Row::named(example.split(' ').next()?));
     row.expect("an example is a command")
 }
 
 /// Returns the words that `help` accepts besides commands and terms.
-pub fn topics(front: FrontEnd) -> Vec<&'static str> {
+pub(crate) fn topics(front: FrontEnd) -> Vec<&'static str> {
     let mut words = Vec::new();
     for topic in TOPICS.iter().filter(|topic| topic.rows.iter().any(|row| front.offers(row))) {
         if !words.contains(&topic.word) {
@@ -69,7 +69,7 @@ pub fn topics(front: FrontEnd) -> Vec<&'static str> {
 }
 
 /// Returns the examples that apply, and the way to all other commands.
-pub fn overview(
+pub(crate) fn overview(
     examples: &[Example],
     front: FrontEnd,
     applies: impl Fn(&Row) -> bool,
@@ -89,7 +89,11 @@ pub fn overview(
 }
 
 /// Explains a command, a topic or a term.
-pub fn about(name: &str, front: FrontEnd, keys: &KeyBindings) -> Result<Vec<String>, String> {
+pub(crate) fn about(
+    name: &str,
+    front: FrontEnd,
+    keys: &KeyBindings,
+) -> Result<Vec<String>, String> {
     let word = name.to_lowercase();
     if topics(front).contains(&word.as_str()) {
         // The topic `faults` has the name of a screen.
@@ -116,7 +120,7 @@ pub fn about(name: &str, front: FrontEnd, keys: &KeyBindings) -> Result<Vec<Stri
 }
 
 /// Explains each form of a command.
-pub fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
+fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
     let name = row.name();
     let mut lines = match row.own_usage() {
         Some(usage) => vec![format!("{}: {}", usage.line(), usage.about)],
@@ -134,7 +138,7 @@ pub fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
 }
 
 /// Lists the commands of one topic, or of all.
-pub fn list(word: Option<&str>, front: FrontEnd, keys: &KeyBindings) -> Vec<String> {
+fn list(word: Option<&str>, front: FrontEnd, keys: &KeyBindings) -> Vec<String> {
     let brackets = if front.has_screen() { " Its key in the panes is in brackets." } else { "" };
     let mut lines = vec![format!("help NAME explains a command.{brackets}")];
     for topic in TOPICS.iter().filter(|topic| word.is_none_or(|word| word == topic.word)) {

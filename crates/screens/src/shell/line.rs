@@ -12,7 +12,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// A parsed line.
 #[derive(Clone)]
-pub struct Line {
+pub(crate) struct Line {
     pub row: &'static Row,
     pub action: Action,
     /// The replicas that the displayed cluster must have. A cluster checks those of a script command itself.
@@ -21,7 +21,7 @@ pub struct Line {
 
 impl Line {
     /// Parses a line. Returns `None` for an empty line or a comment. The error is one sentence.
-    pub fn parse(text: &str) -> Result<Option<Self>, String> {
+    pub(crate) fn parse(text: &str) -> Result<Option<Self>, String> {
         let text = without_sign(text);
         let words = TypedLine::without_comment(text);
         match split(&words) {
@@ -37,7 +37,7 @@ impl Line {
     }
 
     /// Returns the line that has only the name of a row.
-    pub fn of_name(row: &'static Row) -> Result<Self, String> {
+    pub(crate) fn of_name(row: &'static Row) -> Result<Self, String> {
         match (row.syntax, row.key_command()) {
             // An incomplete script command such as `drop` applies to the selection.
             (Syntax::Script, Some(key)) => {
@@ -49,7 +49,7 @@ impl Line {
     }
 
     /// Lets a row read its arguments.
-    pub fn read(row: &'static Row, text: &str) -> Result<Self, String> {
+    pub(crate) fn read(row: &'static Row, text: &str) -> Result<Self, String> {
         let name = row.name();
         let action = match row.syntax {
             Syntax::Arguments(reader) => {
@@ -92,7 +92,7 @@ impl Line {
     }
 
     /// Returns the script command, if the line is one.
-    pub fn script(&self) -> Option<&ScriptCommand> {
+    pub(crate) fn script(&self) -> Option<&ScriptCommand> {
         match &self.action {
             Action::Script(command) => Some(command),
             _ => None,
@@ -100,7 +100,7 @@ impl Line {
     }
 
     /// Returns the command of the key that does the same.
-    pub fn key(&self) -> Option<UiCommand> {
+    pub(crate) fn key(&self) -> Option<UiCommand> {
         match self.action {
             Action::Key(command) => Some(command),
             Action::Stop => Some(UiCommand::Play),
@@ -109,14 +109,14 @@ impl Line {
     }
 
     /// Whether the line is only the name of a command that is meant to have arguments.
-    pub fn lacks_arguments(&self) -> bool {
+    pub(crate) fn lacks_arguments(&self) -> bool {
         let takes_arguments = self.row.is_script() || !self.row.arguments().is_empty();
         takes_arguments && self.key().is_some()
     }
 }
 
 /// Returns why a valid line may not do what the user means.
-pub fn warning(line: &str) -> Option<String> {
+pub(crate) fn warning(line: &str) -> Option<String> {
     if let Ok(typed) = TypedLine::parse(line) {
         return typed?.warning;
     }
@@ -130,7 +130,7 @@ pub fn warning(line: &str) -> Option<String> {
 }
 
 /// Removes the sign that the palette, the lessons and the hints put before a command.
-pub fn without_sign(text: &str) -> &str {
+pub(crate) fn without_sign(text: &str) -> &str {
     let text = text.trim();
     text.strip_prefix([':', '>', '→']).unwrap_or(text).trim_start()
 }

@@ -21,7 +21,7 @@ impl Row {
     }
 
     /// Returns the first row that does what a key does.
-    pub fn of_key(command: UiCommand) -> &'static Row {
+    pub(crate) fn of_key(command: UiCommand) -> &'static Row {
         Self::all().find(|row| row.key_command() == Some(command)).expect("every key has a row")
     }
 }

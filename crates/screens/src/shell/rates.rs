@@ -15,7 +15,7 @@ pub(crate) const RATES: [(u64, &str, &str); 9] = [
 ];
 
 /// Returns the rates in steps per second, the slowest first.
-pub fn rates() -> [&'static str; RATES.len()] {
+pub(crate) fn rates() -> [&'static str; RATES.len()] {
     RATES.map(|(.., steps)| steps)
 }
 

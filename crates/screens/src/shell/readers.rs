@@ -15,11 +15,11 @@ use epaxos_protocol::command::Operation;
 
 type Read = Result<Action, ArgumentError>;
 
-pub fn observer(line: &mut Arguments) -> Read {
+pub(crate) fn observer(line: &mut Arguments) -> Read {
     Ok(Action::Observe(if line.keyword("all") { None } else { Some(line.replica()?) }))
 }
 
-pub fn back(line: &mut Arguments) -> Read {
+pub(crate) fn back(line: &mut Arguments) -> Read {
     let Some(count) = line.word()? else { return Ok(Action::Back(1)) };
     match count.parse() {
         Ok(count @ 1..) => Ok(Action::Back(count)),
@@ -30,12 +30,12 @@ pub fn back(line: &mut Arguments) -> Read {
     }
 }
 
-pub fn goto(line: &mut Arguments) -> Read {
+pub(crate) fn goto(line: &mut Arguments) -> Read {
     let destination = destination(&line.needed_word("a step or a bookmark")?)?;
     Ok(Action::Time(TimelineCommand::GoTo(destination)))
 }
 
-pub fn bookmark(line: &mut Arguments) -> Read {
+pub(crate) fn bookmark(line: &mut Arguments) -> Read {
     let name = line.word()?;
     if let Some(name) = &name
         && (name.starts_with('#') || !matches!(destination(name), Ok(Destination::Bookmark(_))))
@@ -45,7 +45,7 @@ pub fn bookmark(line: &mut Arguments) -> Read {
     Ok(Action::Time(TimelineCommand::Bookmark(name)))
 }
 
-pub fn rename_branch(line: &mut Arguments) -> Read {
+pub(crate) fn rename_branch(line: &mut Arguments) -> Read {
     let first = line.needed_word("the new name")?;
     Ok(Action::Time(match line.word()? {
         Some(new) => TimelineCommand::Rename(Some(first), new),
@@ -54,7 +54,7 @@ pub fn rename_branch(line: &mut Arguments) -> Read {
 }
 
 /// A replica belongs to the cluster at the changed step, so the branch checks it.
-pub fn what_if(line: &mut Arguments) -> Read {
+pub(crate) fn what_if(line: &mut Arguments) -> Read {
     let words = line.words()?;
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let (at, words) = match &words[..] {
@@ -91,7 +91,7 @@ pub fn what_if(line: &mut Arguments) -> Read {
     Ok(Action::Time(TimelineCommand::WhatIf(at, change, name)))
 }
 
-pub fn screen(line: &mut Arguments) -> Read {
+pub(crate) fn screen(line: &mut Arguments) -> Read {
     let name = line.text();
     let view = match name.to_ascii_lowercase().as_str() {
         // Alone, the titles of these panes are other commands.
@@ -102,18 +102,18 @@ pub fn screen(line: &mut Arguments) -> Read {
     view.ok_or_else(|| unknown("screen", name, &Screen::TABS.map(|own| own.name().to_lowercase())))
 }
 
-pub fn theme(line: &mut Arguments) -> Read {
+pub(crate) fn theme(line: &mut Arguments) -> Read {
     let name = line.text();
     name.parse()
         .map(Action::Theme)
         .map_err(|_| unknown("theme", name, &Theme::ALL.map(Theme::name)))
 }
 
-pub fn save(line: &mut Arguments, replace: bool) -> Read {
+pub(crate) fn save(line: &mut Arguments, replace: bool) -> Read {
     Ok(Action::Save(Save::parse(line.needed_text("the name of a file")?, replace)?))
 }
 
-pub fn export(line: &mut Arguments, replace: bool) -> Read {
+pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {
     Ok(Action::Export(Export::parse(line.needed_text("a format and a file")?, replace)?))
 }
 

@@ -26,7 +26,7 @@ pub struct Row {
 
 /// How a line becomes an action.
 #[derive(Clone, Copy, Debug)]
-pub enum Syntax {
+pub(crate) enum Syntax {
     /// The row only gives a name to its key.
     Key,
     /// The grammar of scripts reads the line.
@@ -37,11 +37,11 @@ pub enum Syntax {
     Arguments(Reader),
 }
 
-pub type Reader = fn(&mut Arguments) -> Result<Action, ArgumentError>;
+pub(crate) type Reader = fn(&mut Arguments) -> Result<Action, ArgumentError>;
 
 /// What a command needs from the front end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Needs {
+pub(crate) enum Needs {
     Nothing,
     /// A terminal or a web page.
     Screen,
@@ -53,7 +53,7 @@ pub enum Needs {
 
 /// When a command has an effect. For the command of a key, its pane has a say too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum When {
+pub(crate) enum When {
     Always,
     /// Always, although it is a script command and the cluster may be read-only.
     EvenReadOnly,

@@ -13,7 +13,7 @@ pub struct Save {
 
 impl Save {
     /// Parses a file name, whose extension determines the format.
-    pub fn parse(file: &str, replace: bool) -> Result<Self, String> {
+    pub(crate) fn parse(file: &str, replace: bool) -> Result<Self, String> {
         let file = unquoted(file);
         let ending = file.rsplit_once('.').map(|(name, ending)| (name, ending.to_lowercase()));
         match ending {

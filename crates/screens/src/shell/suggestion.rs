@@ -18,7 +18,7 @@ const ABBREVIATED: &[&str] = &[
 const SIMILARITY_MIN: f64 = 0.75;
 
 /// Returns the error for a line without a command. `None` if the grammar of scripts has the better one.
-pub fn for_unknown(text: &str) -> Option<String> {
+pub(crate) fn for_unknown(text: &str) -> Option<String> {
     if let Ok(replica) = text.trim_start_matches("at ").parse::<ReplicaId>() {
         return Some(format!(
             "this is not a command; @{replica} sends later proposals to {replica}"
@@ -30,12 +30,12 @@ pub fn for_unknown(text: &str) -> Option<String> {
 }
 
 /// Returns the error for a word that names no lesson.
-pub fn for_lesson(word: &str) -> String {
+pub(crate) fn for_lesson(word: &str) -> String {
     format!("unknown lesson \"{word}\"; choose 1 to {}; learn lists them", BUILT_IN.len())
 }
 
 /// Returns the usual command that the first word of a line begins.
-pub fn abbreviated(text: &str) -> Option<&'static str> {
+pub(crate) fn abbreviated(text: &str) -> Option<&'static str> {
     let mut words = text.split_whitespace();
     let start = words.next()?;
     let has_arguments = words.next().is_some();

@@ -62,13 +62,13 @@ impl KnownNames {
 }
 
 /// The maximum number of names of one kind.
-pub const NAMES_MAX: usize = 50;
+pub(crate) const NAMES_MAX: usize = 50;
 
 /// Returns the words that can stand at the end of a line. The caller keeps those that continue it.
-pub type Completer = fn(&BegunLine) -> Vec<String>;
+pub(crate) type Completer = fn(&BegunLine) -> Vec<String>;
 
 /// The arguments of a line, up to the cursor.
-pub struct BegunLine<'a> {
+pub(crate) struct BegunLine<'a> {
     /// The complete arguments.
     pub given: &'a [&'a str],
     /// The start of the next one.
@@ -78,7 +78,7 @@ pub struct BegunLine<'a> {
 
 impl BegunLine<'_> {
     /// Offers these words for the first argument.
-    pub fn first_of(&self, choices: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
+    pub(crate) fn first_of(&self, choices: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
         if self.given.is_empty() { words(choices) } else { Vec::new() }
     }
 
@@ -109,28 +109,28 @@ fn prefixed(prefix: &str, choices: impl IntoIterator<Item = impl ToString>) -> V
     words(choices).iter().map(|choice| format!("{prefix}{choice}")).collect()
 }
 
-pub fn put(line: &BegunLine) -> Vec<String> {
+pub(crate) fn put(line: &BegunLine) -> Vec<String> {
     match line.given {
         [_key, _value] => line.receivers(),
         given => line.operands(&[], given.is_empty()),
     }
 }
 
-pub fn key(line: &BegunLine) -> Vec<String> {
+pub(crate) fn key(line: &BegunLine) -> Vec<String> {
     match line.given {
         [_key] => line.receivers(),
         given => line.operands(&[], given.is_empty()),
     }
 }
 
-pub fn cas(line: &BegunLine) -> Vec<String> {
+pub(crate) fn cas(line: &BegunLine) -> Vec<String> {
     match line.given {
         [] => line.operands(&["--absent", "--delete"], true),
         given => line.operands(&[], matches!(given, ["--absent" | "--delete"])),
     }
 }
 
-pub fn txn(line: &BegunLine) -> Vec<String> {
+pub(crate) fn txn(line: &BegunLine) -> Vec<String> {
     let has = |word| line.given.contains(&word);
     let keywords: &[&str] = match line.given {
         [.., "if" | "put" | "get" | "del"] => return line.operands(&[], true),
@@ -150,7 +150,7 @@ pub fn txn(line: &BegunLine) -> Vec<String> {
     line.operands(keywords, false)
 }
 
-pub fn list(line: &BegunLine) -> Vec<String> {
+pub(crate) fn list(line: &BegunLine) -> Vec<String> {
     match line.given {
         [] | [_, .., "after"] => line.operands(&[], true),
         [_] | [_, _, _] => line.operands(&["after", "limit"], false),
@@ -158,41 +158,41 @@ pub fn list(line: &BegunLine) -> Vec<String> {
     }
 }
 
-pub fn watch(line: &BegunLine) -> Vec<String> {
+pub(crate) fn watch(line: &BegunLine) -> Vec<String> {
     if line.given.is_empty() { line.operands(&["off"], true) } else { line.operands(&[], false) }
 }
 
-pub fn burst(line: &BegunLine) -> Vec<String> {
+pub(crate) fn burst(line: &BegunLine) -> Vec<String> {
     if line.given.is_empty() { Vec::new() } else { words(["keys=", "conflict="]) }
 }
 
-pub fn load(line: &BegunLine) -> Vec<String> {
+pub(crate) fn load(line: &BegunLine) -> Vec<String> {
     match line.given {
         [rate] if *rate != "off" => words(["conflict="]),
         _ => line.first_of(["5/s", "1/s", "0.5/s", "off"]),
     }
 }
 
-pub fn replicas(line: &BegunLine) -> Vec<String> {
+pub(crate) fn replicas(line: &BegunLine) -> Vec<String> {
     prefixed("R", 0..line.known.replicas)
 }
 
-pub fn replica(line: &BegunLine) -> Vec<String> {
+pub(crate) fn replica(line: &BegunLine) -> Vec<String> {
     line.first_of(replicas(line))
 }
 
-pub fn link(line: &BegunLine) -> Vec<String> {
+pub(crate) fn link(line: &BegunLine) -> Vec<String> {
     if line.given.len() < 2 { replicas(line) } else { Vec::new() }
 }
 
-pub fn loss(line: &BegunLine) -> Vec<String> {
+pub(crate) fn loss(line: &BegunLine) -> Vec<String> {
     match line.given.len() {
         1 | 2 => replicas(line),
         _ => line.first_of(["10", "50", "0"]),
     }
 }
 
-pub fn delay(line: &BegunLine) -> Vec<String> {
+pub(crate) fn delay(line: &BegunLine) -> Vec<String> {
     let has_term = line.given.iter().chain([&line.word]).any(|word| word.contains('='));
     match line.given {
         [] => words(["20ms", "5ms..40ms", "0ms"]),
@@ -202,7 +202,7 @@ pub fn delay(line: &BegunLine) -> Vec<String> {
     }
 }
 
-pub fn dup(line: &BegunLine) -> Vec<String> {
+pub(crate) fn dup(line: &BegunLine) -> Vec<String> {
     match line.given {
         [percent] | [percent, _] if percent.starts_with(char::is_numeric) => replicas(line),
         _ => messages(line),
@@ -210,7 +210,7 @@ pub fn dup(line: &BegunLine) -> Vec<String> {
 }
 
 /// Offers the terms that describe messages.
-pub fn conditions(line: &BegunLine) -> Vec<String> {
+pub(crate) fn conditions(line: &BegunLine) -> Vec<String> {
     match line.term() {
         None => words(["kind=", "from=", "to=", "instance="]),
         Some("kind") => prefixed("kind=", MessageKind::ALL),
@@ -220,20 +220,20 @@ pub fn conditions(line: &BegunLine) -> Vec<String> {
     }
 }
 
-pub fn messages(line: &BegunLine) -> Vec<String> {
+pub(crate) fn messages(line: &BegunLine) -> Vec<String> {
     [conditions(line), line.first_of(&line.known.messages)].concat()
 }
 
-pub fn release(line: &BegunLine) -> Vec<String> {
+pub(crate) fn release(line: &BegunLine) -> Vec<String> {
     let rules = line.first_of(&line.known.rules);
     if rules.is_empty() || line.term().is_some() { conditions(line) } else { rules }
 }
 
-pub fn preview(line: &BegunLine) -> Vec<String> {
+pub(crate) fn preview(line: &BegunLine) -> Vec<String> {
     [line.first_of(&line.known.messages), replica(line)].concat()
 }
 
-pub fn why(line: &BegunLine) -> Vec<String> {
+pub(crate) fn why(line: &BegunLine) -> Vec<String> {
     let KnownNames { instances, messages, .. } = line.known;
     match (line.given.first(), line.term()) {
         (None, _) => [instances.clone(), messages.clone(), words(["entry="])].concat(),
@@ -246,7 +246,7 @@ pub fn why(line: &BegunLine) -> Vec<String> {
 }
 
 /// Offers the terms that describe an event.
-pub fn event(line: &BegunLine) -> Vec<String> {
+pub(crate) fn event(line: &BegunLine) -> Vec<String> {
     match line.term() {
         None => {
             words(["path=", "kind=", "from=", "to=", "key=", "instance=", "component>", "seq>"])
@@ -257,48 +257,48 @@ pub fn event(line: &BegunLine) -> Vec<String> {
     }
 }
 
-pub fn goal(line: &BegunLine) -> Vec<String> {
+pub(crate) fn goal(line: &BegunLine) -> Vec<String> {
     [event(line), words(["violation", "noop", "phase(R0.0)=noop"])].concat()
 }
 
-pub fn what_if(_line: &BegunLine) -> Vec<String> {
+pub(crate) fn what_if(_line: &BegunLine) -> Vec<String> {
     words(["drop", "duplicate", "delay", "swap", "crash", "change", "add"])
 }
 
-pub fn filter(line: &BegunLine) -> Vec<String> {
+pub(crate) fn filter(line: &BegunLine) -> Vec<String> {
     [event(line), words(["leader=", "replica=", "event="])].concat()
 }
 
-pub fn size(line: &BegunLine) -> Vec<String> {
+pub(crate) fn size(line: &BegunLine) -> Vec<String> {
     line.first_of(CLUSTER_SIZES)
 }
 
-pub fn topology(line: &BegunLine) -> Vec<String> {
+pub(crate) fn topology(line: &BegunLine) -> Vec<String> {
     line.first_of(epaxos_core::script::topology::NAMES.into_iter().chain(["none"]))
 }
 
-pub fn screen(line: &BegunLine) -> Vec<String> {
+pub(crate) fn screen(line: &BegunLine) -> Vec<String> {
     let names = Screen::TABS.into_iter().map(|screen| screen.name().to_lowercase());
     line.first_of(names.filter(|name| !line.known.withheld.contains(&name.as_str())))
 }
 
-pub fn observer(line: &BegunLine) -> Vec<String> {
+pub(crate) fn observer(line: &BegunLine) -> Vec<String> {
     [replica(line), line.first_of(["all"])].concat()
 }
 
-pub fn format(line: &BegunLine) -> Vec<String> {
+pub(crate) fn format(line: &BegunLine) -> Vec<String> {
     line.first_of(ExportFormat::names())
 }
 
-pub fn theme(line: &BegunLine) -> Vec<String> {
+pub(crate) fn theme(line: &BegunLine) -> Vec<String> {
     line.first_of(Theme::ALL.map(Theme::name))
 }
 
-pub fn speed(line: &BegunLine) -> Vec<String> {
+pub(crate) fn speed(line: &BegunLine) -> Vec<String> {
     line.first_of(["faster", "slower"].into_iter().chain(rates()))
 }
 
-pub fn lesson(line: &BegunLine) -> Vec<String> {
+pub(crate) fn lesson(line: &BegunLine) -> Vec<String> {
     let lessons = BUILT_IN.iter().map(|lesson| lesson.name);
     let names = lessons.chain(CHALLENGES.iter().map(|challenge| challenge.name));
     [line.first_of(names), line.first_of(1..=BUILT_IN.len())].concat()

@@ -13,14 +13,14 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::StepCount;
 
 /// The commands for one task.
-pub struct Topic {
+pub(crate) struct Topic {
     /// The word after `help`. Several topics may share it.
     pub word: &'static str,
     pub heading: &'static str,
     pub rows: &'static [Row],
 }
 
-pub const TOPICS: &[Topic] = &[
+pub(crate) const TOPICS: &[Topic] = &[
     Topic { word: "data", heading: "Read and write", rows: DATA },
     Topic { word: "stepping", heading: "Step through messages", rows: STEPPING },
     Topic { word: "questions", heading: "Ask and inspect", rows: QUESTIONS },
@@ -39,7 +39,7 @@ pub const TOPICS: &[Topic] = &[
 ];
 
 /// The name of the row for a line that is only a replica, such as `@R3`.
-pub const TARGET: &str = "@R";
+pub(crate) const TARGET: &str = "@R";
 
 const DATA: &[Row] = &[
     script("put").also(&["set"]).tab(tab::put),

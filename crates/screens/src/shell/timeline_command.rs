@@ -5,7 +5,7 @@ use epaxos_core::timeline::what_if::StepChange;
 
 /// A command for time travel or branches.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TimelineCommand {
+pub(crate) enum TimelineCommand {
     /// Go to another step.
     GoTo(Destination),
     /// Start a branch at this step, with this name or a default one.
@@ -40,7 +40,7 @@ pub enum TimelineCommand {
 
 /// A destination of `goto` in the current branch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Destination {
+pub(crate) enum Destination {
     /// Before the first step.
     Start,
     /// After the last step.

@@ -1,7 +1,7 @@
 //! How the palette and the help describe a command with arguments.
 
 /// The usage of a command of the screen.
-pub struct CommandUsage {
+pub(crate) struct CommandUsage {
     /// The name of the command.
     pub name: &'static str,
     /// The arguments. Empty if the command has none.
@@ -12,7 +12,7 @@ pub struct CommandUsage {
 
 impl CommandUsage {
     /// Returns the command with its arguments.
-    pub fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         format!("{} {}", self.name, self.arguments).trim_end().to_owned()
     }
 }

@@ -41,7 +41,7 @@ impl Lines {
                             .for_each(|report| self.monitor.report(report));
                     }
                     UiEffect::HandIn => {
-                        self.monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()))
+                        self.monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()));
                     }
                     _ => {}
                 }

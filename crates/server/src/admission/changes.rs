@@ -9,7 +9,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 
 impl Peers {
     /// Records the state of a replica that a change has reached, and the latest endpoints that it knows.
-    pub fn follow(&mut self, own: Arc<Membership>, endpoints: &[String]) {
+    pub(crate) fn follow(&mut self, own: Arc<Membership>, endpoints: &[String]) {
         if self.membership().incarnation != own.incarnation {
             // These were about the data that the replica has discarded.
             self.all.iter_mut().for_each(|peer| (peer.rejection, peer.knows_more) = (None, None));
@@ -38,7 +38,7 @@ impl Peers {
     ///
     /// `None` if no stream shows that identity, as when `by` has called before its own enrollment. The
     /// streams of `by` then end, so that it introduces itself again.
-    pub fn enroll(&mut self, by: ReplicaId) -> Option<ReplicaSet> {
+    pub(crate) fn enroll(&mut self, by: ReplicaId) -> Option<ReplicaSet> {
         if !self.roster().is_empty() {
             return Some(ReplicaSet::NONE);
         }
@@ -64,7 +64,7 @@ impl Peers {
     }
 
     /// Forgets what the process at the end of a closed link has said.
-    pub fn forget(&mut self, id: ReplicaId) {
+    pub(crate) fn forget(&mut self, id: ReplicaId) {
         let peer = &mut self.all[id.index()];
         (peer.answered, peer.accepted) = (None, false);
         peer.rejection.take_if(|it| !it.incarnation);
@@ -72,14 +72,14 @@ impl Peers {
     }
 
     /// Returns the endpoint of a caller with this ID that has started an epoch after this one.
-    pub fn later_endpoint(&self, id: ReplicaId, epoch: u64) -> Option<String> {
+    pub(crate) fn later_endpoint(&self, id: ReplicaId, epoch: u64) -> Option<String> {
         let latest = self.callers(id).max_by_key(|it| it.place().epoch)?;
         (latest.place().epoch > epoch).then(|| latest.hello.endpoints[id.index()].clone())
     }
 
     /// Ends the streams of former members that no link reaches. They dial again,
     /// and the rejection tells them why.
-    pub fn end_former_streams(&mut self) {
+    pub(crate) fn end_former_streams(&mut self) {
         let is_former = |peers: &Self, stream: &Stream| {
             let them = &stream.caller;
             let answered = &peers.all[them.hello.replica.index()].answered;

@@ -6,7 +6,7 @@ use crate::net::handshake::place::resembles;
 
 impl Peers {
     /// Checks whether a peer has all features, and belongs to the cluster, with its latest data.
-    pub fn check(&self, them: &Introduction) -> Result<(), Rejection> {
+    pub(crate) fn check(&self, them: &Introduction) -> Result<(), Rejection> {
         let id = them.hello.replica;
         if !them.lacks.is_empty() {
             return Err(Rejection::Earlier(id, them.lacks.clone()));
@@ -97,7 +97,7 @@ impl Peers {
 
     /// Checks that a caller is no copy of a running replica. Before a change, its configuration shows that.
     /// A stream alone proves nothing, since it outlasts a host that has lost its power.
-    pub fn check_single(&self, them: &Introduction) -> Result<(), Rejection> {
+    pub(crate) fn check_single(&self, them: &Introduction) -> Result<(), Rejection> {
         let id = them.hello.replica;
         let is_copy = self.own.is_some()
             && self.all[id.index()].answered.iter().any(|it| it.is_twin_of(them))
@@ -107,7 +107,7 @@ impl Peers {
 
     /// Stops a founder whose cluster has grown without its data. Such founders may be a majority of their
     /// outdated configuration, and would take the true members for strangers.
-    pub fn note_displacement(&mut self, them: &Introduction) -> Result<(), Rejection> {
+    pub(crate) fn note_displacement(&mut self, them: &Introduction) -> Result<(), Rejection> {
         let (listed, own) = (&them.hello.endpoints, self.me.replica.index());
         let is_displaced = self.own.is_none()
             && self.origin.is_none()
@@ -125,7 +125,7 @@ impl Peers {
     }
 
     /// Returns the epoch of this replica, if it is established and has replaced or removed the peer.
-    pub fn established_without(&self, them: &Introduction) -> Option<u64> {
+    pub(crate) fn established_without(&self, them: &Introduction) -> Option<u64> {
         let (own, place) = (self.membership(), them.place());
         let epoch = own.epoch.as_ref().filter(|_| own.is_established() && !place.is_joining())?;
         let is_left =
@@ -134,7 +134,7 @@ impl Peers {
     }
 
     /// Whether this replica claims to be a founder, and the peer knows better.
-    pub fn is_denied_by(&self, them: &Introduction) -> bool {
+    pub(crate) fn is_denied_by(&self, them: &Introduction) -> bool {
         let known = them.history.roster.0[self.me.replica.index()];
         self.place().is_founder()
             && known.map_or(them.expects_no_founder, |it| it != self.me.incarnation)

@@ -86,10 +86,10 @@ impl fmt::Debug for RejectionReporter {
 }
 
 /// The known incarnations of peers.
-pub type KnownIncarnations = Vec<(ReplicaId, LogIncarnation)>;
+pub(crate) type KnownIncarnations = Vec<(ReplicaId, LogIncarnation)>;
 
 /// What the handshakes need from a replica with a data folder, to recognize lost data and old copies.
-pub struct StoredPast {
+pub(crate) struct StoredPast {
     /// The stored incarnations of the peers.
     pub peers: KnownIncarnations,
     /// The stored starts, which end with the present one.
@@ -112,7 +112,7 @@ impl fmt::Debug for StoredPast {
 
 /// The handshakes of one replica. Cheap to clone; clones share their state.
 #[derive(Clone, Debug)]
-pub struct PeerAdmission(Arc<AdmissionState>);
+pub(crate) struct PeerAdmission(Arc<AdmissionState>);
 
 #[derive(Debug)]
 struct AdmissionState {
@@ -140,7 +140,11 @@ impl Drop for OpenStream {
 
 impl PeerAdmission {
     /// Returns the handshakes of a replica that identifies itself with `identity`.
-    pub fn new(identity: Hello, report: RejectionReporter, stored: Option<StoredPast>) -> Self {
+    pub(crate) fn new(
+        identity: Hello,
+        report: RejectionReporter,
+        stored: Option<StoredPast>,
+    ) -> Self {
         let known = stored.as_ref().map_or(&[][..], |stored| &stored.peers);
         let mut peers = Peers::new(identity.clone(), known);
         if let Some(stored) = &stored {
@@ -170,17 +174,17 @@ impl PeerAdmission {
     }
 
     /// Excludes this replica from its cluster, for a reason of its own.
-    pub fn exclude(&self, reason: Arc<str>) {
+    pub(crate) fn exclude(&self, reason: Arc<str>) {
         self.0.status.send_replace(MembershipStatus::Excluded(reason));
     }
 
     /// Returns the data with which the replica identifies itself.
-    pub fn identity(&self) -> &Hello {
+    pub(crate) fn identity(&self) -> &Hello {
         &self.0.identity
     }
 
     /// Returns the membership status and all its changes.
-    pub fn membership(&self) -> watch::Receiver<MembershipStatus> {
+    pub(crate) fn membership(&self) -> watch::Receiver<MembershipStatus> {
         self.0.status.subscribe()
     }
 

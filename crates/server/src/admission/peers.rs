@@ -37,12 +37,12 @@ pub(super) struct Introduction {
 }
 
 impl Introduction {
-    pub fn place(&self) -> Place {
+    pub(crate) fn place(&self) -> Place {
         self.history.place.unwrap_or_default()
     }
 
     /// Whether two processes have started from the same data.
-    pub fn is_twin_of(&self, other: &Self) -> bool {
+    pub(crate) fn is_twin_of(&self, other: &Self) -> bool {
         (self.hello.replica, self.hello.incarnation)
             == (other.hello.replica, other.hello.incarnation)
             && self.history.starts.last() != other.history.starts.last()
@@ -148,7 +148,7 @@ impl PeerRejection {
 
 impl Peers {
     /// Returns the admission of a replica that knows these founders.
-    pub fn new(me: Hello, known: &[(ReplicaId, LogIncarnation)]) -> Self {
+    pub(crate) fn new(me: Hello, known: &[(ReplicaId, LogIncarnation)]) -> Self {
         // A peer with another configuration may have an ID that this cluster does not have, such as R8.
         let mut all = vec![Peer::default(); REPLICAS_MAX];
         for (id, incarnation) in known {
@@ -172,23 +172,23 @@ impl Peers {
     }
 
     /// Ends these streams.
-    pub fn end_streams(&mut self, ends: impl Fn(&Self, &Stream) -> bool) {
+    pub(crate) fn end_streams(&mut self, ends: impl Fn(&Self, &Stream) -> bool) {
         let ended = self.streams.iter().filter(|it| ends(self, it));
         let ended: Vec<_> = ended.map(|it| Effect::EndStream(it.number)).collect();
         self.effects.extend(ended);
     }
 
-    pub fn membership(&self) -> &Membership {
+    pub(crate) fn membership(&self) -> &Membership {
         static FOUNDER: Membership = Membership::FOUNDER;
         self.own.as_deref().unwrap_or(&FOUNDER)
     }
 
-    pub fn place(&self) -> Place {
+    pub(crate) fn place(&self) -> Place {
         Place::of(self.membership())
     }
 
     /// Returns the incarnation that has an ID in the epoch of this replica.
-    pub fn holder(&self, id: ReplicaId) -> Option<epoch::Incarnation> {
+    pub(crate) fn holder(&self, id: ReplicaId) -> Option<epoch::Incarnation> {
         match &self.membership().epoch {
             Some(epoch) => epoch.members.get(id.index()).map(|member| member.incarnation),
             None => self.place().is_founder().then_some(epoch::Incarnation::FOUNDER),
@@ -196,11 +196,11 @@ impl Peers {
     }
 
     /// Returns the processes with this ID whose streams are open, the oldest first.
-    pub fn callers(&self, id: ReplicaId) -> impl Iterator<Item = &Introduction> {
+    pub(crate) fn callers(&self, id: ReplicaId) -> impl Iterator<Item = &Introduction> {
         self.streams.iter().map(|stream| &*stream.caller).filter(move |it| it.hello.replica == id)
     }
 
-    pub fn roster(&self) -> Roster {
+    pub(crate) fn roster(&self) -> Roster {
         let mut roster = std::array::from_fn(|index| self.all[index].incarnation);
         if self.place().is_founder() {
             roster[self.me.replica.index()] = Some(self.me.incarnation);
@@ -209,13 +209,13 @@ impl Peers {
     }
 
     /// Returns the founder that this replica expects when it calls an ID.
-    pub fn known_as(&self, id: ReplicaId) -> Option<LogIncarnation> {
+    pub(crate) fn known_as(&self, id: ReplicaId) -> Option<LogIncarnation> {
         let is_founder = self.holder(id) == Some(epoch::Incarnation::FOUNDER);
         self.all[id.index()].incarnation.or((!is_founder).then_some(NO_FOUNDER))
     }
 
     /// Returns the identity of this replica, with the latest endpoints.
-    pub fn hello(&self) -> Hello {
+    pub(crate) fn hello(&self) -> Hello {
         Hello {
             endpoints: self.endpoints.as_ref().unwrap_or(&self.me.endpoints).clone(),
             ..self.me
@@ -223,12 +223,12 @@ impl Peers {
     }
 
     /// Returns how many founders the cluster may have had.
-    pub fn founders(&self) -> usize {
+    pub(crate) fn founders(&self) -> usize {
         if self.own.is_some() { REPLICAS_MAX } else { self.me.endpoints.len() }
     }
 
     /// Returns what this replica says about its past. `footprint` is that of the receiver.
-    pub fn history(&self, footprint: Option<Footprint>) -> PeerHistory {
+    pub(crate) fn history(&self, footprint: Option<Footprint>) -> PeerHistory {
         PeerHistory {
             roster: self.roster(),
             origin: self.origin,
@@ -246,7 +246,7 @@ impl Peers {
     }
 
     /// Returns the reason if this replica has an old copy of its data, or is displaced.
-    pub fn outdated(&self) -> Option<Trouble> {
+    pub(crate) fn outdated(&self) -> Option<Trouble> {
         self.all.iter().find_map(|peer| {
             let found = peer.knows_more.as_ref().map(|own| Trouble {
                 kind: TroubleKind::named(own.kind()),
@@ -258,7 +258,7 @@ impl Peers {
     }
 
     /// Returns whether this replica takes part.
-    pub fn status(&self) -> MembershipStatus {
+    pub(crate) fn status(&self) -> MembershipStatus {
         // It is never excluded: each new process would add a start, until the evidence is too old.
         if let Some(trouble) = self.outdated() {
             return MembershipStatus::Rejected(trouble);

@@ -32,7 +32,7 @@ pub(super) struct Objection {
 impl Peers {
     /// Decides on a caller. `own` is the footprint of this replica, taken after the call has arrived. Returns the
     /// number of the new stream, or `None` if the caller only gets an answer.
-    pub fn admit(
+    pub(crate) fn admit(
         &mut self,
         them: Introduction,
         own: Option<Footprint>,
@@ -71,13 +71,13 @@ impl Peers {
     }
 
     /// Records that the link to an ID dials again.
-    pub fn dial(&mut self, to: ReplicaId) {
+    pub(crate) fn dial(&mut self, to: ReplicaId) {
         self.all[to.index()].answered = None;
         self.end_former_streams();
     }
 
     /// Decides on the replica that has answered a call of `to`.
-    pub fn on_answer(&mut self, to: ReplicaId, them: Introduction) -> Result<(), Rejection> {
+    pub(crate) fn on_answer(&mut self, to: ReplicaId, them: Introduction) -> Result<(), Rejection> {
         let checked = self.check_id(to, &them).and_then(|()| self.check_both(&them, None));
         checked.inspect_err(|rejection| _ = self.report_rejection(to, rejection))?;
         self.learn(&them);
@@ -104,7 +104,7 @@ impl Peers {
     }
 
     /// Checks that the member of the present epoch has answered, and not its successor.
-    pub fn check_predecessor(
+    pub(crate) fn check_predecessor(
         &self,
         to: ReplicaId,
         incarnation: Incarnation,
@@ -124,7 +124,7 @@ impl Peers {
     }
 
     /// Records that the replica `to` has rejected a call.
-    pub fn on_objection(&mut self, now: Time, to: ReplicaId, objection: Objection) {
+    pub(crate) fn on_objection(&mut self, now: Time, to: ReplicaId, objection: Objection) {
         let Objection { kind, reason, by } = objection;
         let me = self.me.replica;
         if let Err(own) = self.note_displacement(&by) {
@@ -156,14 +156,14 @@ impl Peers {
 
     /// Forgets each rejection as a copy that its peer no longer repeats. The other process may have been the last
     /// one of this replica, whose end had not reached the peer yet.
-    pub fn expire(&mut self, now: Time) {
+    pub(crate) fn expire(&mut self, now: Time) {
         for peer in &mut self.all {
             peer.rejection.take_if(|it| it.is_copy && now.since(it.last) >= COPY_REJECTION_MAX);
         }
     }
 
     /// Records that an accepted peer knows more about this replica than its folder does.
-    pub fn note_outdated(&mut self, by: ReplicaId, evidence: String) {
+    pub(crate) fn note_outdated(&mut self, by: ReplicaId, evidence: String) {
         let rejection = Rejection::Outdated(self.me.replica, evidence);
         let rejection = self.all[by.index()].knows_more.get_or_insert(rejection).clone();
         self.report_rejection(by, &rejection);
@@ -213,7 +213,7 @@ impl Peers {
     }
 
     /// Records what an accepted peer has said.
-    pub fn learn(&mut self, them: &Introduction) {
+    pub(crate) fn learn(&mut self, them: &Introduction) {
         self.has_spoken = true;
         // Until an epoch names a joining replica, it has nothing in common with the cluster.
         if them.place().is_joining() || self.roster().is_empty() {
@@ -223,7 +223,7 @@ impl Peers {
     }
 
     /// Takes over the roster of an accepted peer.
-    pub fn learn_roster(&mut self, Roster(roster): &Roster) {
+    pub(crate) fn learn_roster(&mut self, Roster(roster): &Roster) {
         let mut is_new = false;
         let own = self.place().is_founder().then_some(self.me.replica);
         for id in ReplicaId::all(self.founders()).filter(|id| Some(*id) != own) {
@@ -240,14 +240,14 @@ impl Peers {
 
     /// Records the last start of a peer that has accepted this replica. Before that, the peer may still find
     /// its data outdated. Its true folder would then lack the recorded start.
-    pub fn learn_start(&mut self, them: &Introduction) {
+    pub(crate) fn learn_start(&mut self, them: &Introduction) {
         let (id, holder) = (them.hello.replica, them.place().incarnation);
         if let Some(last) = them.history.starts.last().filter(|_| self.holder(id) == Some(holder)) {
             self.change_starts(|starts| starts.set_holder(id, holder) | starts.learn(id, *last));
         }
     }
 
-    pub fn set_origin(&mut self, origin: Option<u64>) {
+    pub(crate) fn set_origin(&mut self, origin: Option<u64>) {
         self.origin = origin;
         self.change_starts(|starts| std::mem::replace(&mut starts.origin, origin) != origin);
     }

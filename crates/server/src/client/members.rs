@@ -229,7 +229,7 @@ impl<'a> Change<'a> {
                 let progress = progress(survey, latest);
                 return Ok(Round::Refused(format!("no majority has answered ({progress})")));
             }
-            let is_done = self.have_all_started(survey, latest).await? && !is_changing;
+            let is_done = self.have_all_started(survey, latest)? && !is_changing;
             return Ok(if is_done { Round::Done } else { waiting });
         }
         let request = ChangeRequest { epoch, members };
@@ -252,11 +252,7 @@ impl<'a> Change<'a> {
     }
 
     /// Returns whether all new and moved members have started the latest epoch. Fails if one never will.
-    async fn have_all_started(
-        &self,
-        survey: &Survey,
-        latest: &MemberState,
-    ) -> Result<bool, String> {
+    fn have_all_started(&self, survey: &Survey, latest: &MemberState) -> Result<bool, String> {
         let Some(epoch) = &latest.latest else { return Ok(true) };
         let mut have_all = true;
         for id in ReplicaSet::all(epoch.members.len()).without(survey.started()).iter() {

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 pub use self::cluster::ClusterClient;
 pub use self::failover::propose_at_any;
-pub use self::survey::{Survey, SurveyAnswer, find_members};
+pub use self::survey::{Survey, find_members};
 use crate::net::client::{Answered, CallError, Connection};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};

@@ -11,7 +11,7 @@ use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
 
 /// What the replica at an address says about itself, or why it has not answered.
-pub type MemberStatus = (String, Result<Diagnosis, String>);
+pub(crate) type MemberStatus = (String, Result<Diagnosis, String>);
 
 /// Returns the status of each present member, R0 first. Each call gets the time `limit`.
 pub async fn ask_members(

@@ -114,12 +114,12 @@ impl Survey {
     }
 
     /// Returns the answers for one ID.
-    pub fn of(&self, id: ReplicaId) -> impl DoubleEndedIterator<Item = &SurveyAnswer> {
+    pub(crate) fn of(&self, id: ReplicaId) -> impl DoubleEndedIterator<Item = &SurveyAnswer> {
         self.answers.iter().filter(move |it| it.id == id)
     }
 
     /// Returns where a member of the latest epoch has answered, and its state.
-    pub fn member(&self, id: ReplicaId) -> Option<(&str, &MemberState)> {
+    pub(crate) fn member(&self, id: ReplicaId) -> Option<(&str, &MemberState)> {
         let latest = self.latest()?;
         let incarnation = latest.members().get(id.index())?.incarnation;
         let mut states = self.of(id).filter_map(|it| Some((&*it.address, it.state.as_ref().ok()?)));
@@ -130,7 +130,7 @@ impl Survey {
     }
 
     /// Returns a replica with this ID that waits for an epoch to name it.
-    pub fn newcomer(&self, id: ReplicaId) -> Option<&MemberState> {
+    pub(crate) fn newcomer(&self, id: ReplicaId) -> Option<&MemberState> {
         let named = self.member(id).map(|(_, it)| it.membership.incarnation);
         let mut states = self.of(id).filter_map(|it| it.state.as_ref().ok());
         states.find(|it| it.is_joining() && Some(it.membership.incarnation) != named)
@@ -138,7 +138,7 @@ impl Survey {
 
     /// Returns the members that have started the latest epoch. Only the word of another one shows that the
     /// start is on the disk.
-    pub fn started(&self) -> ReplicaSet {
+    pub(crate) fn started(&self) -> ReplicaSet {
         let epoch = self.latest().map_or(0, MemberState::epoch);
         let members = ReplicaId::all(REPLICAS_MAX).filter_map(|id| Some(self.member(id)?.1));
         let present = members.filter(|it| it.membership.number() == epoch);
@@ -147,7 +147,7 @@ impl Survey {
 
     /// Whether the replica at this address has other data than the members. In epoch 0 it must also belong to a
     /// cluster that works: a founder that has met nobody shares no founder with the others either.
-    pub fn is_foreign(&self, address: &str) -> bool {
+    pub(crate) fn is_foreign(&self, address: &str) -> bool {
         let Some(latest) = self.latest() else { return false };
         let works_elsewhere = |it: &MemberState| {
             it.trouble.is_none() && it.founders.is_foreign_to(&latest.founders, it.endpoints.len())
@@ -157,7 +157,7 @@ impl Survey {
     }
 
     /// Returns the answers of replicas that neither have these founders nor wait to join.
-    pub fn strangers(&self, founders: &Roster) -> impl Iterator<Item = &SurveyAnswer> {
+    pub(crate) fn strangers(&self, founders: &Roster) -> impl Iterator<Item = &SurveyAnswer> {
         let differs = move |it: &MemberState| !it.is_joining() && !it.founders.overlaps(founders);
         self.answers.iter().filter(move |it| it.state.as_ref().is_ok_and(differs))
     }

@@ -40,7 +40,8 @@ use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums, ReplicaSet};
 
-pub use self::options::{AttachError, AttachOptions};
+pub(crate) use self::options::AttachError;
+pub use self::options::AttachOptions;
 
 /// A cluster to which this process is attached. The replicas continue after the end of this value.
 pub struct RemoteCluster {
@@ -103,12 +104,12 @@ impl RemoteCluster {
     }
 
     /// Returns the network conditions at the time of the call to [`RemoteCluster::attach`].
-    pub fn initial_conditions(&self) -> &NetworkConditions {
+    pub(crate) fn initial_conditions(&self) -> &NetworkConditions {
         &self.conditions
     }
 
     /// Returns whether the monitor cannot change anything.
-    pub fn is_read_only(&self) -> bool {
+    pub(crate) fn is_read_only(&self) -> bool {
         self.sessions.options.read_only
     }
 
@@ -122,7 +123,7 @@ impl RemoteCluster {
     }
 
     /// Returns the step that an input would cause now.
-    pub async fn preview(
+    pub(crate) async fn preview(
         &self,
         replica: ReplicaId,
         next: PendingInput,
@@ -142,7 +143,7 @@ impl RemoteCluster {
 
     /// Sends an operation to all replicas, before any later operation. Does not wait for them. Does
     /// nothing if the monitor cannot change anything.
-    pub fn send_to_all(&self, operation: &UserOperation) {
+    pub(crate) fn send_to_all(&self, operation: &UserOperation) {
         for replica in self.sessions.open.values().filter(|_| !self.is_read_only()) {
             let (done, _) = oneshot::channel();
             let operation = RemoteOperation::Execute(operation.clone());

@@ -15,7 +15,7 @@ use crate::security::identity::PeerIdentity;
 
 /// Why a call is not permitted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AccessError {
+pub(crate) enum AccessError {
     /// The certificate contains no identity.
     #[error(
         "the certificate of the caller contains no identity such as epaxos://client/NAME; \
@@ -43,7 +43,7 @@ pub enum AccessError {
 }
 
 /// Checks whether the owner of a certificate with this identity may make a call.
-pub fn check(
+pub(crate) fn check(
     identity: Option<&PeerIdentity>,
     path: &str,
     metadata: &HeaderMap,
@@ -71,10 +71,10 @@ pub fn check(
 }
 
 /// The beginning of the paths of the health and reflection services.
-pub const AUXILIARY: &str = "/grpc.";
+pub(crate) const AUXILIARY: &str = "/grpc.";
 
 /// The beginning of the paths of the Monitor service.
-pub const MONITOR: &str = "/epaxos.v1.Monitor/";
+pub(crate) const MONITOR: &str = "/epaxos.v1.Monitor/";
 
 /// The beginnings of the paths that only an operator may call.
 const OPERATIONS: [&str; 3] = [MONITOR, "/epaxos.v1.Backup/", "/epaxos.v1.Members/"];

@@ -14,17 +14,17 @@ use epaxos_protocol::command::{ANSWER_BYTES_MAX, PAGE_KEYS_MAX};
 
 /// Metadata key: the size of the largest message that the client receives, in bytes. If it is
 /// absent, the size is [`DEFAULT`].
-pub const KEY: &str = "epaxos-answer-max";
+pub(crate) const KEY: &str = "epaxos-answer-max";
 
 /// Default size limit of gRPC clients for one message, in bytes.
-pub const DEFAULT: usize = 4 << 20;
+const DEFAULT: usize = 4 << 20;
 
 /// Bytes of an answer besides the identity of the client and the value: tags, lengths and a number.
-pub const FRAME: usize = 32;
+pub(crate) const FRAME: usize = 32;
 
 /// Why a replica does not propose a batch.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TooLarge {
+pub(crate) enum TooLarge {
     /// The answers may exceed the client's limit.
     #[error(
         "the answers to a batch with {gets} gets may take {bytes} bytes, but the client receives \
@@ -45,7 +45,10 @@ pub enum TooLarge {
 }
 
 /// Returns an error if the answers to a batch may be larger than the client's limit.
-pub fn check(metadata: &MetadataMap, proposals: &[wire::ProposeRequest]) -> Result<(), TooLarge> {
+pub(crate) fn check(
+    metadata: &MetadataMap,
+    proposals: &[wire::ProposeRequest],
+) -> Result<(), TooLarge> {
     let limit = match metadata.get(KEY) {
         None => DEFAULT,
         Some(value) => {

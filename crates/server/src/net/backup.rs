@@ -12,7 +12,7 @@ use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
 
 /// The bytes of a [backup file](crate::net::backup_file) in chunks, each with the number of items after it.
-pub type BackupChunks = BoxStream<'static, Result<(Vec<u8>, u64), CallError>>;
+pub(crate) type BackupChunks = BoxStream<'static, Result<(Vec<u8>, u64), CallError>>;
 
 /// Asks the replica `id` at `address`, as `host:port`, for a backup. The call has no time limit.
 pub async fn take_backup(

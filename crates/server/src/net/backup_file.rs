@@ -13,7 +13,7 @@ use epaxos_protocol::command::{Key, Value};
 use epaxos_protocol::stored_writes::StoredWrites;
 
 /// The version of the format that this program writes.
-pub const VERSION: u32 = 1;
+const VERSION: u32 = 1;
 
 const MAGIC: &[u8] = b"epaxos-backup\n";
 

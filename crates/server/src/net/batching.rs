@@ -15,12 +15,12 @@ pub(crate) enum Batching {
 
 impl Batching {
     /// Reads the wish from the metadata of a call.
-    pub fn read(metadata: &MetadataMap) -> Self {
+    pub(crate) fn read(metadata: &MetadataMap) -> Self {
         if OWN_INSTANCE.is_set(metadata) { Self::Refused } else { Self::Allowed }
     }
 
     /// Returns a request with this wish.
-    pub fn request<T>(self, message: T) -> Request<T> {
+    pub(crate) fn request<T>(self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         if self == Self::Refused {
             OWN_INSTANCE.set(request.metadata_mut());

@@ -18,13 +18,13 @@
 //! Requests of clients and messages of replicas have separate budgets. A request waits for answers
 //! of other replicas, so their messages must never wait for requests.
 
-pub mod accept;
+pub(crate) mod accept;
 mod admitted;
 mod arrival;
-pub mod budget;
-pub mod calls;
+pub(crate) mod budget;
+pub(crate) mod calls;
 mod handshakes;
-pub mod secure;
+pub(crate) mod secure;
 mod turns;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -225,7 +225,7 @@ impl Gauge {
 
 /// The topic of a log line. Each topic has its own rate limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Topic {
+pub(crate) enum Topic {
     /// Connections that the server cannot accept, or rejects.
     Connections,
     /// Connections that the server closes because they are idle, stalled or too slow.
@@ -242,7 +242,7 @@ pub enum Topic {
 
 /// The state that all connections of one server share.
 #[derive(Debug)]
-pub struct Bounds {
+pub(crate) struct Bounds {
     limits: Limits,
     /// The origin of all times.
     start: Instant,
@@ -276,7 +276,7 @@ pub struct Bounds {
 impl Bounds {
     /// Creates the state that enforces these limits for one server. Admits fewer connections if the
     /// process has a low open-file limit.
-    pub fn new(limits: Limits) -> Arc<Self> {
+    pub(crate) fn new(limits: Limits) -> Arc<Self> {
         let limits = limits.within(world::open_files_max());
         let budgets = || [limits.arriving_bytes, limits.request_bytes].map(Budget::new);
         Arc::new(Self {
@@ -307,7 +307,7 @@ impl Bounds {
     }
 
     /// Returns the current counters.
-    pub fn usage(&self) -> Usage {
+    pub(crate) fn usage(&self) -> Usage {
         let count = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let most = |gauge: &Gauge| gauge.most.load(Ordering::Relaxed) as u64;
         let budgets = self.clients.iter().chain(&self.peers).chain([&self.answers, &self.spare]);
@@ -331,12 +331,12 @@ impl Bounds {
     }
 
     /// Returns the limits.
-    pub fn limits(&self) -> &Limits {
+    pub(crate) fn limits(&self) -> &Limits {
         &self.limits
     }
 
     /// Logs an event that clients can cause at any rate.
-    pub fn log(&self, topic: Topic, log: impl FnOnce(&str)) {
+    pub(crate) fn log(&self, topic: Topic, log: impl FnOnce(&str)) {
         self.throttles[topic as usize].log(log);
     }
 
@@ -400,7 +400,7 @@ impl Drop for ConnectionSlot {
 
 /// The accounts for one kind of traffic.
 #[derive(Debug)]
-pub struct Traffic {
+pub(crate) struct Traffic {
     /// For partly received messages.
     pub arriving: Account,
     /// For received messages, until they are processed.
@@ -409,7 +409,7 @@ pub struct Traffic {
 
 /// A handle of one connection, for all code that serves it.
 #[derive(Clone, Debug)]
-pub struct ConnectionHandle(Arc<ConnectionState>);
+pub(crate) struct ConnectionHandle(Arc<ConnectionState>);
 
 #[derive(Debug)]
 struct ConnectionState {
@@ -458,22 +458,22 @@ enum CloseReason {
 impl ConnectionHandle {
     /// Runs the task that reads this connection. It reads only a little in each turn, so that the calls
     /// can take their frames in between.
-    pub async fn in_turns(self, task: std::pin::Pin<Box<impl Future<Output = ()>>>) {
+    pub(crate) async fn in_turns(self, task: std::pin::Pin<Box<impl Future<Output = ()>>>) {
         self.0.turns.read(task).await;
     }
 
     /// Returns the account for client requests.
-    pub fn requests(&self) -> &Account {
+    pub(crate) fn requests(&self) -> &Account {
         &self.0.clients.waiting
     }
 
     /// Returns the account for messages of replicas.
-    pub fn messages(&self) -> &Account {
+    pub(crate) fn messages(&self) -> &Account {
         &self.0.peers.waiting
     }
 
     /// Returns the account for answers that the client has not read.
-    pub fn answers(&self) -> &Account {
+    pub(crate) fn answers(&self) -> &Account {
         &self.0.answers
     }
 

@@ -14,10 +14,10 @@ use crate::net::flag::Flag;
 use crate::net::reachability::PROBE_INTERVAL;
 
 /// Metadata key with which the sender asks for a bulk stream, and the receiver agrees.
-pub const FLAG: Flag = Flag("epaxos-bulk");
+pub(crate) const FLAG: Flag = Flag("epaxos-bulk");
 
 /// Metadata key with which the receiver promises heartbeats, unless it waits for bytes and none arrive.
-pub const PROGRESS_FLAG: Flag = Flag("epaxos-progress");
+pub(crate) const PROGRESS_FLAG: Flag = Flag("epaxos-progress");
 
 /// The heartbeats after a frame. On a slow link, the next frame may take as long.
 const HEARTBEATS_PER_FRAME: u32 = 12;
@@ -27,7 +27,7 @@ const FRAME_BYTES_MIN: usize = 1 << 10;
 
 /// What the reader of a stream tells its heartbeats. Clones share it.
 #[derive(Clone, Debug, Default)]
-pub struct Heartbeats(Arc<ReaderState>);
+pub(crate) struct Heartbeats(Arc<ReaderState>);
 
 #[derive(Debug, Default)]
 struct ReaderState {
@@ -38,18 +38,18 @@ struct ReaderState {
 }
 
 impl Heartbeats {
-    pub fn record_frame(&self, bytes: usize) {
+    pub(crate) fn record_frame(&self, bytes: usize) {
         if bytes >= FRAME_BYTES_MIN {
             self.0.due.store(HEARTBEATS_PER_FRAME, Ordering::Relaxed);
         }
     }
 
-    pub fn set_waiting(&self, is_waiting: bool) {
+    pub(crate) fn set_waiting(&self, is_waiting: bool) {
         self.0.is_waiting.store(is_waiting, Ordering::Relaxed);
     }
 
     /// Returns a stream with an item for each heartbeat of a stream on this connection. It never ends.
-    pub fn into_stream(self, connection: ConnectionHandle) -> impl Stream<Item = ()> {
+    pub(crate) fn into_stream(self, connection: ConnectionHandle) -> impl Stream<Item = ()> {
         stream::unfold((self, connection), async |(heartbeats, connection)| {
             heartbeats.next(&connection).await;
             Some(((), (heartbeats, connection)))

@@ -21,7 +21,7 @@ const KEY: &str = "epaxos-claims";
 pub(crate) struct RequestHash(u32);
 
 impl RequestHash {
-    pub fn of(request: &RequestId) -> Self {
+    pub(crate) fn of(request: &RequestId) -> Self {
         let mut hasher = crc32fast::Hasher::new();
         if let Client::Named(name) = &request.client {
             hasher.update(name.as_bytes());
@@ -53,23 +53,23 @@ pub(crate) struct Claims {
 impl Claims {
     /// Returns when the answer to a probe at the time of these claims would have arrived, had it met no queue.
     /// `None` until the peer has sent claims.
-    pub fn next_due(&self) -> Option<Instant> {
+    pub(crate) fn next_due(&self) -> Option<Instant> {
         self.reading.map(|(_, taken)| taken + self.round_trip.unwrap_or_default())
     }
 
     /// Records how long a probe has taken. Queues only add to that, so the quickest one shows the distance.
-    pub fn record_probe(&mut self, time: Duration) {
+    pub(crate) fn record_probe(&mut self, time: Duration) {
         self.last_probe = Some(time);
         self.round_trip = Some(self.round_trip.map_or(time, |shortest| shortest.min(time)));
     }
 
     /// Records that no queue is known. If probes have become slower, then the distance has grown.
-    pub fn record_idle_links(&mut self) {
+    pub(crate) fn record_idle_links(&mut self) {
         self.round_trip = self.last_probe;
     }
 
     /// Writes the own claims.
-    pub fn write(&mut self, metadata: &mut MetadataMap) {
+    pub(crate) fn write(&mut self, metadata: &mut MetadataMap) {
         let (_, start) = *self.reading.get_or_insert((Duration::ZERO, Instant::now()));
         let clock = start.elapsed().as_micros().to_string();
         // If not all fit, the newest ones matter most: their clients are about to hedge.
@@ -84,7 +84,7 @@ impl Claims {
     }
 
     /// Records the claims of a peer. Returns `false` if a later answer has overtaken this one.
-    pub fn record(&mut self, metadata: &MetadataMap) -> bool {
+    pub(crate) fn record(&mut self, metadata: &MetadataMap) -> bool {
         let text = metadata.get(KEY).and_then(|value| value.to_str().ok());
         let mut words = text.unwrap_or_default().split(' ');
         let Some(clock) = words.next().and_then(|word| word.parse().ok()) else { return true };

@@ -53,7 +53,7 @@ pub enum CallError {
 
 impl CallError {
     /// Returns whether the replica may have accepted the request.
-    pub fn may_take_effect(&self) -> bool {
+    pub(crate) fn may_take_effect(&self) -> bool {
         !matches!(self, Self::NotConnected(_) | Self::Untrusted(_) | Self::Rejected(_))
     }
 }
@@ -76,7 +76,7 @@ pub struct Answered {
 
 impl Answered {
     /// Returns the answer to a request that another call may have delivered, if `is_repeated`.
-    pub fn repeated_if(self, is_repeated: bool) -> Self {
+    pub(crate) fn repeated_if(self, is_repeated: bool) -> Self {
         Self { next_number: self.next_number.filter(|_| !is_repeated), ..self }
     }
 }
@@ -94,7 +94,7 @@ pub struct VerbatimAnswer {
 }
 
 /// Answers in any order, each with the number of its request.
-pub type Answers = BoxStream<'static, Result<(u64, Outcome), CallError>>;
+pub(crate) type Answers = BoxStream<'static, Result<(u64, Outcome), CallError>>;
 
 impl Connection {
     /// Like [`new`](Self::new), without TLS, for a replica at this distance.
@@ -194,7 +194,7 @@ impl Connection {
     }
 
     /// Proposes commands as one instance. Returns the outcome of each command, or why it failed.
-    pub async fn propose_together(
+    pub(crate) async fn propose_together(
         &self,
         commands: Vec<Command>,
     ) -> impl Iterator<Item = (RequestId, Result<Outcome, String>)> + use<> {

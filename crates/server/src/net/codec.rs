@@ -8,7 +8,7 @@ use tonic_prost::{ProstDecoder, ProstEncoder};
 
 /// A codec that encodes `W` and decodes `R`.
 #[derive(Clone, Debug)]
-pub struct SmallBufferCodec<W, R>(PhantomData<(W, R)>);
+pub(super) struct SmallBufferCodec<W, R>(PhantomData<(W, R)>);
 
 impl<W, R> Default for SmallBufferCodec<W, R> {
     fn default() -> Self {

@@ -6,7 +6,7 @@ use tonic::codegen::http::{HeaderMap, HeaderValue, Method, Request, Response, St
 
 /// Why a request of HTTP is not a gRPC call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotGrpc {
+pub(crate) enum NotGrpc {
     #[error("a gRPC call must have the method POST")]
     Method,
     #[error("a gRPC call must have the content type application/grpc")]
@@ -15,7 +15,7 @@ pub enum NotGrpc {
 
 impl NotGrpc {
     /// Returns the answer. It has an HTTP error, because other clients would take 200 for success.
-    pub fn response<B: Default>(self) -> Response<B> {
+    pub(crate) fn response<B: Default>(self) -> Response<B> {
         let mut response = Status::invalid_argument(self.to_string()).into_http();
         *response.status_mut() = match self {
             Self::Method => StatusCode::METHOD_NOT_ALLOWED,
@@ -27,7 +27,7 @@ impl NotGrpc {
 }
 
 /// Checks that a request is a gRPC call.
-pub fn check<B>(request: &Request<B>) -> Result<(), NotGrpc> {
+pub(crate) fn check<B>(request: &Request<B>) -> Result<(), NotGrpc> {
     if request.method() != Method::POST {
         return Err(NotGrpc::Method);
     }
@@ -40,7 +40,7 @@ pub fn check<B>(request: &Request<B>) -> Result<(), NotGrpc> {
 
 /// Removes the middle of a long status message from headers or trailers. A message may quote text of
 /// the caller. A client accepts only 8 KiB of metadata, and would report that limit instead.
-pub fn shorten_status(headers: &mut HeaderMap) {
+pub(crate) fn shorten_status(headers: &mut HeaderMap) {
     if headers.get(Status::GRPC_MESSAGE).is_some_and(|text| text.len() > ENCODED_MAX)
         && let Some(status) = Status::from_header_map(headers)
     {

@@ -46,13 +46,13 @@ pub struct MessageCodec {
 impl MessageCodec {
     /// Returns a codec that leaves it to the replica to check the size of the cluster. Every replica
     /// does so for later epochs, but for epoch 0 only after a change has reached it.
-    pub const fn any_size(me: ReplicaId) -> Self {
+    pub(crate) const fn any_size(me: ReplicaId) -> Self {
         Self { me, replicas: 0 }
     }
 
     /// Returns the codec of a replica that starts with this state. Only a member of epoch 0 knows the
     /// size of that epoch.
-    pub fn for_state(me: ReplicaId, durable: &Durable) -> Self {
+    pub(crate) fn for_state(me: ReplicaId, durable: &Durable) -> Self {
         let own = durable.membership();
         if own.is_member() && own.epoch.is_none() {
             Self { me, replicas: durable.instances.rows() }
@@ -380,7 +380,7 @@ impl MessageCodec {
 
 /// A client's request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClientRequest {
+pub(crate) struct ClientRequest {
     /// Identity and number. `None` if the client cannot repeat the request; the replica then
     /// numbers it.
     pub id: Option<RequestId>,
@@ -412,7 +412,7 @@ impl ClientRequest {
 }
 
 /// Returns the bytes of an operation that count towards the size limit of a batch.
-pub fn size(operation: &Operation) -> usize {
+pub(crate) fn size(operation: &Operation) -> usize {
     operation.size()
 }
 

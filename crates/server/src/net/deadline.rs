@@ -27,7 +27,7 @@ use crate::net::health::Health;
 
 /// A layer that ends calls at their deadlines, at a replica with this health.
 #[derive(Clone, Debug)]
-pub struct Deadlines(pub SharedHealth);
+pub(crate) struct Deadlines(pub SharedHealth);
 
 impl<S> Layer<S> for Deadlines {
     type Service = Timed<S>;
@@ -41,7 +41,7 @@ type SharedHealth = Arc<watch::Receiver<Health>>;
 
 /// A service whose calls end at their deadlines.
 #[derive(Clone, Debug)]
-pub struct Timed<S>(S, SharedHealth);
+pub(crate) struct Timed<S>(S, SharedHealth);
 
 impl<S, B> Service<Request<B>> for Timed<S>
 where

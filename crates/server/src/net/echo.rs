@@ -24,7 +24,7 @@ use epaxos_protocol::command::Operation;
 
 /// The code that tonic generates from `proto/`.
 mod wire {
-    #![allow(dead_code, missing_docs, clippy::all, clippy::pedantic)]
+    #![allow(dead_code, missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
 
     include!("../../generated/plain/epaxos.v1.rs");
 }

@@ -4,14 +4,14 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 
 /// A metadata key whose value has no meaning.
 #[derive(Clone, Copy, Debug)]
-pub struct Flag(pub &'static str);
+pub(crate) struct Flag(pub &'static str);
 
 impl Flag {
-    pub fn set(self, metadata: &mut MetadataMap) {
+    pub(crate) fn set(self, metadata: &mut MetadataMap) {
         metadata.insert(self.0, MetadataValue::from_static("1"));
     }
 
-    pub fn is_set(self, metadata: &MetadataMap) -> bool {
+    pub(crate) fn is_set(self, metadata: &MetadataMap) -> bool {
         metadata.contains_key(self.0)
     }
 }

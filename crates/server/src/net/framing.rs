@@ -15,7 +15,7 @@ use tonic::codegen::http;
 use crate::net::limits::MESSAGE_MAX;
 
 /// The length of the flag and the length, in bytes.
-pub const HEADER: usize = 5;
+pub(crate) const HEADER: usize = 5;
 
 fn length([_, len @ ..]: [u8; HEADER]) -> usize {
     u32::from_be_bytes(len) as usize
@@ -23,17 +23,17 @@ fn length([_, len @ ..]: [u8; HEADER]) -> usize {
 
 /// An extension that carries the body of a request past tonic, which receives an empty one.
 #[derive(Clone, Debug)]
-pub struct StreamBody(Arc<Mutex<Body>>);
+pub(crate) struct StreamBody(Arc<Mutex<Body>>);
 
 impl StreamBody {
     /// Moves the body of a request into its extensions.
-    pub fn detach(request: &mut http::Request<Body>) {
+    pub(crate) fn detach(request: &mut http::Request<Body>) {
         let body = std::mem::take(request.body_mut());
         request.extensions_mut().insert(Self(Arc::new(body.into())));
     }
 
     /// Takes the detached body of a request.
-    pub fn take<T>(request: &tonic::Request<T>) -> Body {
+    pub(crate) fn take<T>(request: &tonic::Request<T>) -> Body {
         let Self(body) = request.extensions().get().expect("the server detaches the body");
         std::mem::take(&mut body.lock().expect("no code panics while it holds the lock"))
     }
@@ -41,7 +41,7 @@ impl StreamBody {
 
 /// Why a body is not a sequence of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum FramingError {
+pub(crate) enum FramingError {
     #[error("the message has the compression flag {0}, but only 0 is supported")]
     Compressed(u8),
     #[error("the message has {0} bytes, more than {MESSAGE_MAX}")]
@@ -52,7 +52,7 @@ pub enum FramingError {
 
 /// Splits the frames of a body into messages. It copies only those that span several frames.
 #[derive(Debug, Default)]
-pub struct MessageSplitter {
+pub(crate) struct MessageSplitter {
     frame: Bytes,
     /// The number of bytes of `frame` that are read.
     position: usize,
@@ -62,13 +62,13 @@ pub struct MessageSplitter {
 
 impl MessageSplitter {
     /// Adds the next frame, after [`read_next`](Self::read_next) has returned `None`.
-    pub fn push(&mut self, frame: Bytes) {
+    pub(crate) fn push(&mut self, frame: Bytes) {
         (self.frame, self.position) = (frame, 0);
     }
 
     /// Passes the next message to `read`. Returns `None` if it needs another frame.
     #[inline]
-    pub fn read_next<T>(
+    pub(crate) fn read_next<T>(
         &mut self,
         read: impl FnOnce(&[u8]) -> T,
     ) -> Result<Option<T>, FramingError> {
@@ -104,7 +104,7 @@ impl MessageSplitter {
     }
 
     /// Checks that the body may end here.
-    pub fn finish(&self) -> Result<(), FramingError> {
+    pub(crate) fn finish(&self) -> Result<(), FramingError> {
         if self.partial.is_empty() { Ok(()) } else { Err(FramingError::Incomplete) }
     }
 }
@@ -122,7 +122,7 @@ fn needed(bytes: &[u8]) -> Result<usize, FramingError> {
 
 /// The position of a body within its gRPC messages.
 #[derive(Debug, Default)]
-pub struct Framing {
+pub(crate) struct Framing {
     head: [u8; HEADER],
     /// Number of bytes received of the next header.
     has: usize,
@@ -134,7 +134,7 @@ pub struct Framing {
 
 impl Framing {
     /// Advances by `bytes`.
-    pub fn read(&mut self, mut bytes: &[u8]) {
+    pub(crate) fn read(&mut self, mut bytes: &[u8]) {
         while !bytes.is_empty() {
             if self.left + self.has == 0
                 && let Some((head, rest)) = bytes.split_first_chunk()
@@ -170,7 +170,7 @@ pub(super) mod tests {
     use super::*;
 
     /// Returns a body with messages of these lengths.
-    pub fn framed(lens: &[u32]) -> Vec<u8> {
+    pub(crate) fn framed(lens: &[u32]) -> Vec<u8> {
         let message = |len: &u32| {
             let mut bytes = vec![0];
             bytes.extend_from_slice(&len.to_be_bytes());

@@ -20,17 +20,17 @@ use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 use epaxos_protocol::id::ReplicaId;
 
 /// Metadata key: the id of the sender, such as `R2`.
-pub const REPLICA: &str = "epaxos-replica";
+pub(crate) const REPLICA: &str = "epaxos-replica";
 
 /// Metadata key: the number of replicas in the sender's configuration.
-pub const REPLICAS: &str = "epaxos-replicas";
+const REPLICAS: &str = "epaxos-replicas";
 
 /// Metadata key: the endpoints of all replicas in the sender's configuration, as `host:port`, R0
 /// first, separated by one space.
-pub const ENDPOINTS: &str = "epaxos-endpoints";
+const ENDPOINTS: &str = "epaxos-endpoints";
 
 /// Metadata key: the sender's incarnation, as 32 hexadecimal digits.
-pub const INCARNATION: &str = "epaxos-incarnation";
+const INCARNATION: &str = "epaxos-incarnation";
 
 /// Metadata key: the features of the sender, separated by one space.
 pub const SUPPORTS: &str = "epaxos-supports";
@@ -41,7 +41,7 @@ const FEATURES: [&str; 7] =
 
 /// Metadata key of a request: the incarnation of the called replica that the caller knows. Absent
 /// if it knows none.
-pub const KNOWN_AS: &str = "epaxos-known-as";
+pub(crate) const KNOWN_AS: &str = "epaxos-known-as";
 
 /// Metadata key of a status that rejects a replica: `restarted`, `second`, `outdated`,
 /// `removed`, `moved`, `copy`, `stranger` or `configuration`.
@@ -49,7 +49,7 @@ pub const REJECTION: &str = "epaxos-rejection";
 
 /// Maximum length of the list of endpoints, in bytes: enough for nine host names of the maximum
 /// length in DNS.
-pub const ENDPOINTS_MAX: usize = 4 << 10;
+const ENDPOINTS_MAX: usize = 4 << 10;
 
 /// The lifetime of a replica's log, from an empty log until its loss. A process that keeps its log
 /// in memory chooses a random incarnation when it starts. A data folder contains the incarnation of
@@ -63,7 +63,7 @@ impl LogIncarnation {
     /// request. The numbers of two incarnations must differ; otherwise an answer could go to the
     /// wrong request. Numbers count up from here, so two incarnations that number a billion
     /// requests each have a number in common with a probability of 1 in 36 million.
-    pub fn first_number(self) -> u64 {
+    pub(crate) fn first_number(self) -> u64 {
         let number = u64::try_from(self.0 >> (u128::BITS - NUMBER_BITS));
         number.expect("56 bits fit")
     }
@@ -270,7 +270,7 @@ fn beginning((replica, origin): (ReplicaId, Option<u64>)) -> String {
 
 impl Rejection {
     /// Returns the kind of rejection, as the value of [`REJECTION`].
-    pub fn kind(&self) -> &'static str {
+    pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Restarted(_) => RESTARTED,
             Self::Second(_) => SECOND,
@@ -381,7 +381,7 @@ impl Hello {
 }
 
 /// Returns the incarnation of the called replica that the caller knows, if any.
-pub fn known_as(metadata: &MetadataMap) -> Result<Option<LogIncarnation>, HelloError> {
+pub(crate) fn known_as(metadata: &MetadataMap) -> Result<Option<LogIncarnation>, HelloError> {
     match single_value(metadata, KNOWN_AS, HEX, |text| text.parse().ok()) {
         Err(HelloError::Missing(_)) => Ok(None),
         read => read.map(Some),

@@ -17,17 +17,17 @@ use tonic::codegen::http::Response;
 use crate::net::flag::Flag;
 
 /// Metadata key with which a client asks for heartbeats, and a replica promises them.
-pub const FLAG: Flag = Flag("epaxos-heartbeat");
+pub(crate) const FLAG: Flag = Flag("epaxos-heartbeat");
 
 /// The silence after which a replica sends a heartbeat.
-pub const INTERVAL: Duration = Duration::from_millis(500);
+pub(crate) const INTERVAL: Duration = Duration::from_millis(500);
 
 /// The number of intervals for which a client waits. It counts them, and not time: if it was stopped itself, the
 /// replica is not to blame.
 const PATIENCE: u32 = 6;
 
 /// Makes a response fail when it falls silent, if the replica has promised heartbeats.
-pub fn expect(response: Response<Body>) -> Response<Body> {
+pub(crate) fn expect(response: Response<Body>) -> Response<Body> {
     if !response.headers().contains_key(FLAG.0) {
         return response;
     }

@@ -17,7 +17,7 @@ use crate::world::{self, Listener};
 
 /// A page of the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HttpPage {
+pub(crate) struct HttpPage {
     /// Whether the status is 200 or 503.
     pub is_ok: bool,
     /// The media type of the text.
@@ -27,10 +27,11 @@ pub struct HttpPage {
 }
 
 /// Returns the page at a path such as `/metrics`, or `None` if there is none.
-pub type HttpPages = Arc<dyn Fn(String) -> BoxFuture<'static, Option<HttpPage>> + Send + Sync>;
+pub(crate) type HttpPages =
+    Arc<dyn Fn(String) -> BoxFuture<'static, Option<HttpPage>> + Send + Sync>;
 
 /// Serves pages. Never completes.
-pub async fn serve_http(listener: impl Into<Box<dyn Listener>>, pages: HttpPages) {
+pub(crate) async fn serve_http(listener: impl Into<Box<dyn Listener>>, pages: HttpPages) {
     let mut listener = listener.into();
     let open = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
@@ -84,7 +85,7 @@ async fn answer(
 }
 
 /// The media type of pages for people.
-pub const PLAIN_TEXT: &str = "text/plain; charset=utf-8";
+pub(crate) const PLAIN_TEXT: &str = "text/plain; charset=utf-8";
 
 /// The maximum number of open connections. Further clients wait.
 const CONNECTIONS_MAX: usize = 64;

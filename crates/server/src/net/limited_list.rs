@@ -14,12 +14,12 @@ use crate::net::wire::operation::Kind;
 use epaxos_protocol::command::{InvalidTransaction, TRANSACTION_PARTS_MAX};
 
 /// The message `ProposeBatchRequest` of `replica.proto`.
-pub type Proposals = LimitedList<wire::ProposeRequest>;
+pub(super) type Proposals = LimitedList<wire::ProposeRequest>;
 
 /// A message whose only field is `repeated T`. Decoding accepts one item above [`BATCH_MAX`], so that
 /// validation can report the error of a batch.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct LimitedList<T>(pub Vec<T>);
+pub(crate) struct LimitedList<T>(pub Vec<T>);
 
 impl<T: Message + Default> Message for LimitedList<T> {
     fn encode_raw(&self, buffer: &mut impl BufMut) {

@@ -52,7 +52,7 @@ pub(crate) use self::in_transit::TRACKED_BYTES;
 
 /// The sending end of a link.
 #[derive(Debug)]
-pub struct PeerLink {
+pub(crate) struct PeerLink {
     queue: QueueEnd,
     /// The messages that have not entered the queue, and their size.
     buffered: QueuedMessages,
@@ -67,11 +67,11 @@ pub struct PeerLink {
 
 /// A callback that receives the id of each lost message.
 #[derive(Clone)]
-pub struct LossReporter(Arc<dyn Fn(MessageId) + Send + Sync>);
+pub(crate) struct LossReporter(Arc<dyn Fn(MessageId) + Send + Sync>);
 
 impl LossReporter {
     /// Returns a reporter that calls `report` for each lost message.
-    pub fn new(report: impl Fn(MessageId) + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(report: impl Fn(MessageId) + Send + Sync + 'static) -> Self {
         Self(Arc::new(report))
     }
 
@@ -96,7 +96,7 @@ impl fmt::Debug for LossReporter {
 impl PeerLink {
     /// Returns a link to the replica `to` at `address`, as `host:port`, and the task that writes
     /// its queue. The link works only while that task runs. `None` if the address is invalid.
-    pub fn new(
+    pub(crate) fn new(
         codec: MessageCodec,
         to: ReplicaId,
         (address, distance): (&str, Distance),
@@ -132,19 +132,19 @@ impl PeerLink {
     }
 
     /// Makes the `writer` of this link report whether its peer is reachable.
-    pub fn probe(&mut self, writer: &mut LinkWriter, contact: Contact) {
+    pub(crate) fn probe(&mut self, writer: &mut LinkWriter, contact: Contact) {
         writer.contact = Some(contact.clone());
         self.contact = Some(contact);
     }
 
     /// Returns the contact with the peer, if the link [probes](PeerLink::probe) it.
-    pub fn contact(&self) -> Option<&Contact> {
+    pub(crate) fn contact(&self) -> Option<&Contact> {
         self.contact.as_ref()
     }
 
     /// Queues a message, or loses it if the queue is full. The queue holds 64 Ki messages and 32
     /// MiB; if it is empty, it accepts a message of any size.
-    pub fn send(&mut self, envelope: Envelope) {
+    pub(crate) fn send(&mut self, envelope: Envelope) {
         self.buffer(envelope);
         self.flush();
     }
@@ -152,7 +152,7 @@ impl PeerLink {
     /// Keeps a message until the next [flush](PeerLink::flush), or until enough for a write have
     /// gathered.
     #[inline]
-    pub fn buffer(&mut self, envelope: Envelope) {
+    pub(crate) fn buffer(&mut self, envelope: Envelope) {
         let bytes = envelope.message.bytes();
         if bytes >= TRACKED_BYTES
             && !self.in_transit.insert(&envelope, self.ended.load(Ordering::Relaxed))
@@ -170,7 +170,7 @@ impl PeerLink {
     }
 
     /// [Sends](PeerLink::send) the buffered messages.
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         if !self.buffered.is_empty() {
             self.queue.0.push(&mut self.buffered, std::mem::take(&mut self.buffered_bytes));
             self.losses.report_all(&self.buffered);
@@ -203,19 +203,19 @@ impl PeerLink {
     }
 
     /// Returns whether a stream to the peer is open.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.is_open.load(Ordering::Relaxed)
     }
 
     /// Reports a message as lost.
-    pub fn lose(&self, envelope: &Envelope) {
+    pub(crate) fn lose(&self, envelope: &Envelope) {
         (self.losses.0)(envelope.id);
     }
 }
 
 /// The task that writes to one peer.
 #[derive(Debug)]
-pub struct LinkWriter {
+pub(crate) struct LinkWriter {
     codec: MessageCodec,
     to: ReplicaId,
     dialer: Dialer,
@@ -298,12 +298,12 @@ impl Stream for Outgoing {
 impl LinkWriter {
     /// Makes the link use TLS, if there are credentials.
     #[must_use]
-    pub fn with_tls(self, credentials: Option<&Credentials>) -> Self {
+    pub(crate) fn with_tls(self, credentials: Option<&Credentials>) -> Self {
         Self { dialer: self.dialer.with_tls(credentials, Some(self.to)), ..self }
     }
 
     /// Writes messages until `cancel`, and reconnects when necessary.
-    pub async fn run(mut self, cancel: CancellationToken) {
+    pub(crate) async fn run(mut self, cancel: CancellationToken) {
         cancel.run_until_cancelled(self.keep_writing()).await;
     }
 

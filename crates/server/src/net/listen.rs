@@ -21,7 +21,7 @@ pub(crate) enum Port {
 
 impl Port {
     /// Takes the port of an endpoint, given as `host:port`.
-    pub fn at(endpoint: &str) -> io::Result<Self> {
+    pub(crate) fn at(endpoint: &str) -> io::Result<Self> {
         match world::current() {
             Some(world) => world.listen(endpoint).map(Self::Other),
             None => TcpListener::bind(endpoint).map(Self::System),
@@ -29,7 +29,7 @@ impl Port {
     }
 
     /// Returns its address in the operating system.
-    pub fn address(&self) -> io::Result<SocketAddr> {
+    pub(crate) fn address(&self) -> io::Result<SocketAddr> {
         match self {
             Self::System(listener) => listener.local_addr(),
             Self::Other(_) => Ok((Ipv4Addr::UNSPECIFIED, 0).into()),
@@ -37,7 +37,7 @@ impl Port {
     }
 
     /// Begins to accept connections from this distance. Call this on a runtime.
-    pub fn open(self, distance: Distance) -> io::Result<Box<dyn Listener>> {
+    pub(crate) fn open(self, distance: Distance) -> io::Result<Box<dyn Listener>> {
         let listener = match self {
             Self::System(listener) => listener,
             Self::Other(listener) => return Ok(listener),
@@ -61,7 +61,7 @@ pub struct ListenAddress {
 
 impl ListenAddress {
     /// Listens at the address. Call this again if the host name does not resolve yet.
-    pub fn bind(&self) -> io::Result<TcpListener> {
+    fn bind(&self) -> io::Result<TcpListener> {
         if let Some(host) = &self.host {
             return TcpListener::bind((host.trim_matches(['[', ']']), self.port));
         }

@@ -68,7 +68,7 @@ pub(super) struct Dialer {
 
 impl Dialer {
     /// Returns a dialer for `address`, as `host:port`. `None` if the address is invalid.
-    pub fn new(address: &str, distance: Distance) -> Option<Self> {
+    pub(crate) fn new(address: &str, distance: Distance) -> Option<Self> {
         let list = |addresses: GaiAddrs| addresses.collect::<Vec<_>>().into_iter();
         Self::with_resolver(address, distance, Resolver::new(GaiResolver::new().map_response(list)))
     }
@@ -104,19 +104,23 @@ impl Dialer {
     /// Makes all connections use TLS, if there are credentials. Only the replica `expected` may
     /// answer, or any replica if it is `None`.
     #[must_use]
-    pub fn with_tls(self, credentials: Option<&Credentials>, expected: Option<ReplicaId>) -> Self {
+    pub(crate) fn with_tls(
+        self,
+        credentials: Option<&Credentials>,
+        expected: Option<ReplicaId>,
+    ) -> Self {
         Self { secure: credentials.map(|credentials| (credentials.clone(), expected)), ..self }
     }
 
     /// Connects immediately. `abort` closes the connection at once. Dropping the channel closes it only when all
     /// its bytes are sent.
-    pub async fn connect(&self, abort: &CancellationToken) -> Result<Channel, Error> {
+    pub(crate) async fn connect(&self, abort: &CancellationToken) -> Result<Channel, Error> {
         let endpoint = self.endpoint.clone().executor(SpawnerUntil(abort.clone()));
         endpoint.connect_with_connector(self.connector()).await
     }
 
     /// Returns a channel that connects on first use, and again after the connection breaks.
-    pub fn connect_lazy(&self) -> Channel {
+    pub(crate) fn connect_lazy(&self) -> Channel {
         self.endpoint.connect_with_connector_lazy(self.connector())
     }
 
@@ -212,7 +216,7 @@ fn watch(socket: &SockRef) -> io::Result<()> {
 
 /// Time limit for opening a connection. The operating system retries after one second and then less
 /// and less often, so the dialer must start again to keep trying.
-pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long sent data may stay without an acknowledgement: far longer than any round trip, even if
 /// a few packets are lost.

@@ -63,7 +63,7 @@ impl MemberState {
     }
 
     /// Returns what [`ChangeRequest::admit`] needs to know. `None` if the replica takes no part.
-    pub fn report(&self) -> Option<MemberReport> {
+    pub(crate) fn report(&self) -> Option<MemberReport> {
         let Self { is_lagging, withholds, .. } = *self;
         let report = MemberReport { membership: self.membership.clone(), is_lagging, withholds };
         self.trouble.is_none().then_some(report)

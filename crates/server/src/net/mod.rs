@@ -6,7 +6,7 @@
 //! to the replica's single input queue ([`server`]). This module makes no protocol decisions.
 
 mod access;
-pub mod answer_size;
+mod answer_size;
 pub mod backup;
 pub mod backup_file;
 pub(crate) mod batching;
@@ -26,33 +26,33 @@ mod framing;
 pub mod handshake;
 pub mod health;
 mod heartbeat;
-pub mod http;
+pub(crate) mod http;
 mod invalid_message;
 mod limited_list;
 pub mod limits;
-pub mod link;
+pub(crate) mod link;
 pub mod listen;
 pub mod liveness;
 pub mod members;
-pub mod monitor;
+pub(crate) mod monitor;
 pub(crate) mod next_number;
 pub(crate) mod pulse;
-pub mod reachability;
+pub(crate) mod reachability;
 pub mod reserved_port;
 pub mod server;
-pub mod stored;
+pub(crate) mod stored;
 pub(crate) mod throttle;
-pub mod tls;
-pub mod trouble;
+mod tls;
+pub(crate) mod trouble;
 
 /// The code that `build.rs` generates from `proto/`.
 mod wire {
-    #![allow(dead_code, missing_docs, clippy::all, clippy::pedantic)]
+    #![allow(dead_code, missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
 
-    pub use crate::net::limited_list::LimitedTransaction as Transaction;
+    pub(super) use crate::net::limited_list::LimitedTransaction as Transaction;
 
     include!("../../generated/epaxos.v1.rs");
 
     /// The descriptors of the same files, for the gRPC reflection service.
-    pub const FILES: &[u8] = include_bytes!("../../generated/epaxos.v1.bin");
+    pub(crate) const FILES: &[u8] = include_bytes!("../../generated/epaxos.v1.bin");
 }

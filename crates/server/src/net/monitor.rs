@@ -33,7 +33,7 @@ use epaxos_protocol::replica::CopyOrder;
 
 /// The introduction of a monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MonitorHello {
+pub(crate) struct MonitorHello {
     /// The format of the encoded messages.
     pub format: String,
     /// The name under which other monitors see the changes of this one.
@@ -46,7 +46,7 @@ pub struct MonitorHello {
 }
 
 /// One end of a session.
-pub struct MonitorStream {
+pub(crate) struct MonitorStream {
     /// The messages of the other end. The error says why the session has ended.
     pub incoming: BoxStream<'static, Result<Vec<u8>, CallError>>,
     /// The messages to the other end.
@@ -60,7 +60,7 @@ impl fmt::Debug for MonitorStream {
 }
 
 /// Serves the monitors of one replica.
-pub trait MonitorHost: fmt::Debug + Send + Sync {
+pub(crate) trait MonitorHost: fmt::Debug + Send + Sync {
     /// Returns the format of the encoded messages that the host understands.
     fn format(&self) -> String;
 
@@ -167,7 +167,7 @@ fn split(message: &[u8]) -> Vec<AttachResponse> {
 }
 
 /// Opens a session with the replica `id` at `address`, as `host:port`.
-pub async fn attach(
+pub(crate) async fn attach(
     address: &str,
     id: ReplicaId,
     credentials: Option<&Credentials>,

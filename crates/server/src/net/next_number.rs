@@ -15,16 +15,16 @@ const BASE: u64 = u64::MAX - (1 << 53);
 
 /// Returns the highest number that a write may have now.
 #[expect(clippy::disallowed_methods, reason = "the limit must rise by itself")]
-pub fn limit() -> u64 {
+pub(crate) fn limit() -> u64 {
     let time = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     BASE.saturating_add(time.as_micros().try_into().unwrap_or(u64::MAX))
 }
 
-pub fn is_permitted(number: u64) -> bool {
+pub(crate) fn is_permitted(number: u64) -> bool {
     number <= BASE || number <= limit()
 }
 
-pub fn metadata(next: Option<u64>) -> MetadataMap {
+pub(crate) fn metadata(next: Option<u64>) -> MetadataMap {
     let mut metadata = MetadataMap::new();
     if let Some(next) = next {
         metadata.insert(KEY, next.into());
@@ -32,6 +32,6 @@ pub fn metadata(next: Option<u64>) -> MetadataMap {
     metadata
 }
 
-pub fn read(metadata: &MetadataMap) -> Option<u64> {
+pub(crate) fn read(metadata: &MetadataMap) -> Option<u64> {
     metadata.get(KEY)?.to_str().ok()?.parse().ok()
 }

@@ -55,7 +55,7 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    pub fn covers(&self, other: &Self) -> bool {
+    pub(crate) fn covers(&self, other: &Self) -> bool {
         self.epoch > other.epoch
             || self.epoch == other.epoch && self.executed.covers(&other.executed)
     }
@@ -131,7 +131,7 @@ impl fmt::Display for Pulse {
 
 impl Pulse {
     /// Reads a pulse. A later release may add words.
-    pub fn read(metadata: &MetadataMap) -> Option<Self> {
+    fn read(metadata: &MetadataMap) -> Option<Self> {
         let (role, numbers) = metadata.get(KEY)?.to_str().ok()?.split_once(' ')?;
         let numbers: Vec<u64> = numbers.split(' ').map_while(|it| it.parse().ok()).collect();
         let (&[epoch, reaches, vouches, awaits], rest) = numbers.split_first_chunk()?;
@@ -156,34 +156,34 @@ pub(crate) struct LastPulse {
 }
 
 impl LastPulse {
-    pub fn get(&self) -> Option<Pulse> {
+    pub(crate) fn get(&self) -> Option<Pulse> {
         *self.pulse.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn set(&self, pulse: Option<Pulse>) {
+    pub(crate) fn set(&self, pulse: Option<Pulse>) {
         *self.pulse.lock().unwrap_or_else(PoisonError::into_inner) = pulse;
     }
 
-    pub fn claims(&self) -> MutexGuard<'_, Claims> {
+    pub(crate) fn claims(&self) -> MutexGuard<'_, Claims> {
         self.claims.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Writes the answer to a probe.
-    pub fn write(&self, metadata: &mut MetadataMap) {
+    pub(crate) fn write(&self, metadata: &mut MetadataMap) {
         let Some(pulse) = self.get() else { return };
         insert(metadata, KEY, &pulse.to_string());
         self.claims().write(metadata);
     }
 
     /// Records the answer to a probe.
-    pub fn record(&self, metadata: &MetadataMap) {
+    pub(crate) fn record(&self, metadata: &MetadataMap) {
         if self.claims().record(metadata) {
             self.set(Pulse::read(metadata));
         }
     }
 
     /// Forgets all answers. The next one may come from another process.
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.set(None);
         *self.claims() = Claims::default();
     }

@@ -18,7 +18,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 
 /// What the event loop and the task of a link know about one peer.
 #[derive(Clone, Debug)]
-pub struct Contact(Arc<ContactState>);
+pub(crate) struct Contact(Arc<ContactState>);
 
 #[derive(Debug)]
 struct ContactState {
@@ -37,18 +37,18 @@ struct ContactState {
 
 impl Contact {
     /// Returns the contact with a peer. It keeps the peer's entry in `unreachable` up to date.
-    pub fn new(peer: ReplicaId, unreachable: watch::Sender<ReplicaSet>) -> Self {
+    pub(crate) fn new(peer: ReplicaId, unreachable: watch::Sender<ReplicaSet>) -> Self {
         let (is_heard, connected, pulse, is_probed) = Default::default();
         Self(Arc::new(ContactState { peer, unreachable, is_heard, connected, pulse, is_probed }))
     }
 
     /// Records that a message of the peer has arrived.
-    pub fn record_message(&self) {
+    pub(crate) fn record_message(&self) {
         self.0.is_heard.store(true, Ordering::Relaxed);
     }
 
     /// Records that the peer has opened a stream. A link that waits to dial again does so at once.
-    pub fn record_connection(&self) {
+    pub(crate) fn record_connection(&self) {
         self.0.connected.notify_one();
     }
 

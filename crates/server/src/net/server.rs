@@ -39,11 +39,11 @@ use tower::ServiceBuilder;
 use tower::util::MapResponseLayer;
 use tracing::{debug, info};
 
-pub use self::answers::Answers;
+pub(crate) use self::answers::Answers;
 use self::chunk::{ChunkError, ChunkReader, StreamChunk};
 use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response};
-pub use self::responder::{PendingRequest, Responder};
-pub use self::watch::{PendingWatch, WatchSender};
+pub(crate) use self::responder::{PendingRequest, Responder};
+pub(crate) use self::watch::{PendingWatch, WatchSender};
 use crate::net::batching::Batching;
 use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::{AdmissionLayer, AdmittedCall};
@@ -76,7 +76,7 @@ use epaxos_protocol::message::Envelope;
 
 /// An input of a replica's event loop. `C` is the type of control requests.
 #[derive(Debug)]
-pub enum Incoming<C> {
+pub(crate) enum Incoming<C> {
     /// Messages from another replica, in the order of their arrival, and the charge for their
     /// memory. The receiver keeps the charge until it has processed them.
     Peer(Vec<Envelope>, Option<Charge>),
@@ -96,7 +96,7 @@ pub enum Incoming<C> {
 
 /// The gRPC services of one replica.
 #[derive(Debug)]
-pub struct Service<C> {
+pub(crate) struct Service<C> {
     /// Converts messages. It contains the id of the replica and the size of the cluster.
     pub codec: MessageCodec,
     /// The input queue of the replica.

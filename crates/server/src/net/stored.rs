@@ -17,43 +17,43 @@ use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::stored_writes::StoredWrites;
 
 /// Encodes the commands of an instance.
-pub fn encode_commands(commands: &[Command]) -> Bytes {
+pub(crate) fn encode_commands(commands: &[Command]) -> Bytes {
     encode_batch(commands)
 }
 
 /// Decodes commands. Returns `None` if they are invalid.
-pub fn decode_commands(bytes: &[u8]) -> Option<Arc<[Command]>> {
+pub(crate) fn decode_commands(bytes: &[u8]) -> Option<Arc<[Command]>> {
     let codec = MessageCodec { me: ReplicaId(0), replicas: REPLICAS_MAX };
     codec.batch(bytes).ok().map(Arc::from)
 }
 
 /// Encodes a key and its value.
-pub fn encode_value(key: &Key, value: &Value) -> Vec<u8> {
+pub(crate) fn encode_value(key: &Key, value: &Value) -> Vec<u8> {
     wire::KeyValue::from((key, value)).encode_to_vec()
 }
 
 /// Decodes a key and its value. Returns `None` if they are invalid.
-pub fn decode_value(bytes: &[u8]) -> Option<(Key, Value)> {
+pub(crate) fn decode_value(bytes: &[u8]) -> Option<(Key, Value)> {
     key_value(wire::KeyValue::decode(bytes).ok()?).ok()
 }
 
 /// Encodes the writes of a key by named clients.
-pub fn encode_writes(writes: StoredWrites) -> Vec<u8> {
+pub(crate) fn encode_writes(writes: StoredWrites) -> Vec<u8> {
     wire::KeyWrites::from(writes).encode_to_vec()
 }
 
 /// Decodes the writes of a key. Returns `None` if they are invalid.
-pub fn decode_writes(bytes: &[u8]) -> Option<StoredWrites> {
+pub(crate) fn decode_writes(bytes: &[u8]) -> Option<StoredWrites> {
     key_writes(wire::KeyWrites::decode(bytes).ok()?).ok()
 }
 
 /// Encodes what a replica stores about the members.
-pub fn encode_membership(membership: &Membership) -> Vec<u8> {
+pub(crate) fn encode_membership(membership: &Membership) -> Vec<u8> {
     wire::Membership::from(membership).encode_to_vec()
 }
 
 /// Decodes what a replica stores about the members. Returns `None` if a part is invalid.
-pub fn decode_membership(bytes: &[u8]) -> Option<Membership> {
+pub(crate) fn decode_membership(bytes: &[u8]) -> Option<Membership> {
     wire::Membership::decode(bytes).ok()?.try_into().ok()
 }
 

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 /// Logs at most one line per [`INTERVAL`] and counts the suppressed ones.
 #[derive(Debug, Default)]
-pub struct Throttle(Mutex<ThrottleState>);
+pub(crate) struct Throttle(Mutex<ThrottleState>);
 
 #[derive(Debug, Default)]
 struct ThrottleState {
@@ -18,7 +18,7 @@ struct ThrottleState {
 impl Throttle {
     /// Calls `log`, unless it did so less than [`INTERVAL`] ago. The argument is a suffix for the
     /// line with the number of lines suppressed since the last one; it is empty if there were none.
-    pub fn log(&self, log: impl FnOnce(&str)) {
+    pub(crate) fn log(&self, log: impl FnOnce(&str)) {
         let suppressed = {
             let mut state = self.0.lock().expect("no code panics while it holds the lock");
             if state.last.is_some_and(|last| last.elapsed() < INTERVAL) {

@@ -21,7 +21,7 @@ use epaxos_protocol::id::ReplicaId;
 /// Two processes do not trust each other, or only one of them uses TLS. A repetition does not help.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct TrustError(String);
+pub(crate) struct TrustError(String);
 
 /// Completes the TLS handshake on a new connection to `host`. Only the replica `expected` may answer, or any
 /// replica if it is `None`.

@@ -27,26 +27,26 @@ pub(super) struct WaitingRequests {
 }
 
 impl WaitingRequests {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.arrivals.is_empty()
     }
 
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Arrival> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Arrival> {
         self.arrivals.iter()
     }
 
-    pub fn push(&mut self, arrival: Arrival) {
+    pub(crate) fn push(&mut self, arrival: Arrival) {
         self.bytes += size(&arrival);
         self.arrivals.push_back(arrival);
     }
 
     /// Takes the oldest requests. While clients give up, it prefers the newest call: in the order of arrival, each
     /// would be proposed just too late. The requests of a stream keep their order.
-    pub fn pop(&mut self) -> Option<Arrival> {
+    pub(crate) fn pop(&mut self) -> Option<Arrival> {
         self.turns += 1;
         let is_overloaded = self.abandoned.is_some_and(|last| last.elapsed() < OVERLOAD_LASTS);
         let is_call = |(_, grouping): &Arrival| *grouping != Grouping::Independent;
@@ -59,12 +59,12 @@ impl WaitingRequests {
     }
 
     /// Records that a client has given up before its answer.
-    pub fn note_abandoned(&mut self) {
+    pub(crate) fn note_abandoned(&mut self) {
         self.abandoned = Some(Instant::now());
     }
 
     /// Drops the requests whose clients have given up.
-    pub fn shed(&mut self) {
+    pub(crate) fn shed(&mut self) {
         let before = self.arrivals.len();
         self.arrivals.retain(is_awaited);
         if self.arrivals.len() < before {

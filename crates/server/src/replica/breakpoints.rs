@@ -19,7 +19,7 @@ use epaxos_protocol::kv::Store;
 /// The shared signal that stops all replicas of a cluster at a breakpoint. Replicas read it before
 /// every delivery, but only while breakpoints exist.
 #[derive(Debug, Default)]
-pub struct StopSignal(AtomicU8);
+pub(crate) struct StopSignal(AtomicU8);
 
 /// The first step that meets a breakpoint raises the signal.
 const ARMED: u8 = 0;
@@ -66,33 +66,33 @@ pub(super) struct Breakpoints {
 
 impl Breakpoints {
     /// Creates an empty set of breakpoints.
-    pub fn new(signal: Arc<StopSignal>) -> Self {
+    pub(crate) fn new(signal: Arc<StopSignal>) -> Self {
         Self { queries: Vec::new(), signal }
     }
 
     /// Replaces the breakpoints.
-    pub fn set(&mut self, queries: &[Query]) {
+    pub(crate) fn set(&mut self, queries: &[Query]) {
         self.queries = queries.to_vec();
     }
 
     /// Arms the breakpoints for the next command.
-    pub fn arm(&self, paused: bool) {
+    pub(crate) fn arm(&self, paused: bool) {
         self.signal.arm(paused);
     }
 
     /// Lets the replicas continue if a breakpoint has stopped them.
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.signal.clear();
     }
 
     /// Returns whether the replica must stop. Without breakpoints, this does not read the shared
     /// signal.
-    pub fn is_stopped(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         !self.queries.is_empty() && self.signal.is_raised()
     }
 
     /// Raises the stop signal if a step of the replica meets a breakpoint.
-    pub fn test(&self, step: &Arc<Step>, host: &Restartable<Store>) {
+    pub(crate) fn test(&self, step: &Arc<Step>, host: &Restartable<Store>) {
         if !self.queries.is_empty() && is_met(&self.queries, step, host) {
             self.signal.transition(ARMED, RAISED);
         }

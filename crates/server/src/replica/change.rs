@@ -18,7 +18,7 @@ use epaxos_protocol::replica::Options;
 
 impl ReplicaHandle {
     /// Returns what the replica says about its members.
-    pub async fn member_state(&self) -> Result<MemberState, MembersError> {
+    pub(crate) async fn member_state(&self) -> Result<MemberState, MembersError> {
         let (sender, mut state) = mpsc::unbounded_channel();
         self.control(ControlOperation::Members(sender)).await.ok();
         let stopped = |_| CallError::Unreachable(ControlError::Stopped(self.id).to_string()).into();
@@ -26,7 +26,7 @@ impl ReplicaHandle {
     }
 
     /// Begins a change, unless it could not finish.
-    pub async fn change_members(&self, request: ChangeRequest) -> Result<(), MembersError> {
+    pub(crate) async fn change_members(&self, request: ChangeRequest) -> Result<(), MembersError> {
         let request = self.admit_change(request).await?;
         let begun = self.control(UserOperation::ChangeMembers(request)).await;
         begun.map_err(|error| MembersError::Overtaken(error.to_string()))
@@ -34,7 +34,7 @@ impl ReplicaHandle {
 
     /// Asks the present and the wanted members, and checks rules A1 to A5. Returns the request with all its
     /// endpoints.
-    pub async fn admit_change(
+    async fn admit_change(
         &self,
         mut request: ChangeRequest,
     ) -> Result<ChangeRequest, MembersError> {

@@ -7,7 +7,7 @@ use epaxos_protocol::time::Time;
 
 /// A clock that can be stopped, slowed and set forward.
 #[derive(Clone, Debug)]
-pub struct Clock {
+pub(crate) struct Clock {
     /// The time at `since`, or the current time of a stopped clock.
     base: Time,
     /// The moment when the clock showed `base`. `None` while the clock is stopped.
@@ -18,7 +18,7 @@ pub struct Clock {
 impl Clock {
     /// Creates a clock that shows the time since `start`, or a stopped clock at 0 if it is
     /// `frozen`.
-    pub fn new(start: Instant, frozen: bool) -> Self {
+    pub(crate) fn new(start: Instant, frozen: bool) -> Self {
         Self {
             base: Time::default(),
             since: (!frozen).then_some(start),
@@ -27,14 +27,14 @@ impl Clock {
     }
 
     /// Returns the current time.
-    pub fn now(&self) -> Time {
+    pub(crate) fn now(&self) -> Time {
         self.since.map_or(self.base, |since| {
             self.base + self.slow.on_clocks(present().saturating_duration_since(since))
         })
     }
 
     /// Stops the clock.
-    pub fn freeze(&mut self) {
+    pub(crate) fn freeze(&mut self) {
         (self.base, self.since) = (self.now(), None);
     }
 
@@ -47,18 +47,18 @@ impl Clock {
     }
 
     /// Starts a stopped clock again, from its current time.
-    pub fn thaw(&mut self) {
+    pub(crate) fn thaw(&mut self) {
         self.since.get_or_insert_with(present);
     }
 
     /// Sets the clock forward to `time`. An earlier `time` has no effect.
-    pub fn set_forward(&mut self, time: Time) {
+    pub(crate) fn set_forward(&mut self, time: Time) {
         let ahead = time.since(self.now());
         self.base = self.base + ahead;
     }
 
     /// Returns the moment when the clock will show `time`, or `None` while the clock is stopped.
-    pub fn instant_of(&self, time: Time) -> Option<Instant> {
+    pub(crate) fn instant_of(&self, time: Time) -> Option<Instant> {
         // Distant times are limited to one year ahead, which prevents an overflow.
         self.since?.checked_add(self.slow.in_real_time(time.since(self.base)).min(FAR))
     }

@@ -60,11 +60,12 @@ use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Options, StoredState};
 use epaxos_protocol::time::Time;
 
-pub use self::operation::{ControlOperation, ControlRequest, MonitorAction, UserOperation};
+pub(crate) use self::operation::ControlRequest;
+pub use self::operation::{ControlOperation, MonitorAction, UserOperation};
 
 /// The configuration and connections of a [`Driver`].
 #[derive(Debug)]
-pub struct DriverConfig {
+pub(crate) struct DriverConfig {
     /// The options of the replica. The driver sets `observed` itself, from `subscriber`.
     pub options: Options,
     /// Whether waiting proposals are combined into batches.
@@ -93,7 +94,7 @@ pub struct DriverConfig {
 
 /// The storage of a replica.
 #[derive(Debug)]
-pub struct DriverStorage {
+pub(crate) struct DriverStorage {
     /// The state that an earlier process has stored. `None` if there was none.
     pub state: Option<StoredState<Store>>,
     /// Stores the changes.
@@ -104,7 +105,7 @@ pub struct DriverStorage {
 
 /// A node with its connections, its disk, its clock and its observers.
 #[derive(Debug)]
-pub struct Driver {
+pub(crate) struct Driver {
     node: Node<Responder, NodeGate>,
     queue: mpsc::Receiver<Incoming<ControlRequest>>,
     links: Vec<Option<PeerLink>>,
@@ -151,7 +152,7 @@ impl Requester for Responder {
 
 impl Driver {
     /// Creates a driver whose replica has received no input.
-    pub fn new(mut config: DriverConfig) -> Self {
+    pub(crate) fn new(mut config: DriverConfig) -> Self {
         let (observed, journaled) = (config.subscriber.is_some(), config.storage.is_some());
         let options = Options { observed, journaled, ..config.options };
         config.clock.set_slow(config.conditions.slow);
@@ -201,17 +202,17 @@ impl Driver {
 
     /// Refuses writes that would let the store grow beyond `max_bytes`.
     #[must_use]
-    pub fn with_quota(self, max_bytes: Option<u64>) -> Self {
+    pub(crate) fn with_quota(self, max_bytes: Option<u64>) -> Self {
         Self { quota: StoreQuota::new(max_bytes), ..self }
     }
 
     /// Returns the id of the replica.
-    pub fn id(&self) -> ReplicaId {
+    pub(crate) fn id(&self) -> ReplicaId {
         self.node.id()
     }
 
     /// Processes inputs until `cancel` fires.
-    pub async fn run(mut self, cancel: CancellationToken) {
+    pub(crate) async fn run(mut self, cancel: CancellationToken) {
         let mut cancelled = pin!(cancel.child_token().cancelled_owned());
         let mut alarm = pin!(sleep(Duration::ZERO));
         let (mut read, mut charges) = (Vec::with_capacity(READ_MAX), Vec::new());

@@ -64,7 +64,7 @@ pub(super) struct EventThrottle {
 }
 
 impl EventThrottle {
-    pub fn new(subscriber: Subscriber) -> Self {
+    pub(crate) fn new(subscriber: Subscriber) -> Self {
         Self {
             subscriber,
             skipped: None,
@@ -80,17 +80,17 @@ impl EventThrottle {
     }
 
     /// Returns whether the replica reports its steps.
-    pub fn is_reporting(&self) -> bool {
+    pub(crate) fn is_reporting(&self) -> bool {
         self.skipped.is_none()
     }
 
     /// Returns the subscriber.
-    pub fn subscriber(&self) -> &Subscriber {
+    pub(crate) fn subscriber(&self) -> &Subscriber {
         &self.subscriber
     }
 
     /// Returns whether the subscriber has left.
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.subscriber.reports.is_closed()
     }
 
@@ -100,7 +100,7 @@ impl EventThrottle {
     /// If another replica has stopped its reports, this one stops before its next step, not after
     /// it: the step may deliver a message whose sending was not reported. Subscribers therefore
     /// never receive an effect without its cause.
-    pub fn step(&mut self, step: &Arc<Step>, before: impl FnOnce(&Arc<Step>)) {
+    pub(crate) fn step(&mut self, step: &Arc<Step>, before: impl FnOnce(&Arc<Step>)) {
         if self.skipped.is_some() {
             return self.skip();
         }
@@ -134,7 +134,7 @@ impl EventThrottle {
     }
 
     /// Counts a skipped step while the replica is throttled.
-    pub fn skip(&mut self) {
+    pub(crate) fn skip(&mut self) {
         if let Some(skipped) = &mut self.skipped {
             *skipped += 1;
             self.newly_skipped += 1;
@@ -142,7 +142,7 @@ impl EventThrottle {
     }
 
     /// Reports another event, unless the replica is throttled.
-    pub fn report(&self, event: &ClusterEvent) {
+    pub(crate) fn report(&self, event: &ClusterEvent) {
         if self.is_reporting() {
             self.send(event.clone());
         }
@@ -170,14 +170,14 @@ impl EventThrottle {
     }
 
     /// Returns the time of the next call of [`EventThrottle::resume`].
-    pub fn next_check(&self) -> Option<Instant> {
+    pub(crate) fn next_check(&self) -> Option<Instant> {
         self.next_check
     }
 
     /// Resumes the reports if the pause is over and the subscriber has caught up. Returns the
     /// number of skipped steps, and the replica must then send a snapshot. Otherwise returns
     /// `None`.
-    pub fn resume(&mut self, replica: ReplicaId, now: Instant) -> Option<u64> {
+    pub(crate) fn resume(&mut self, replica: ReplicaId, now: Instant) -> Option<u64> {
         self.next_check.filter(|next| *next <= now)?;
         let backlog = &self.subscriber.backlog;
         self.next_check = Some(now + MIN_PAUSE);

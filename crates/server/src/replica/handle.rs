@@ -51,7 +51,7 @@ pub(crate) struct ReplicaHandle {
 
 impl ReplicaHandle {
     /// Creates the handle of a new replica, whose event loop reads `queue`.
-    pub fn new(
+    pub(crate) fn new(
         id: ReplicaId,
         queue: mpsc::Sender<Incoming<ControlRequest>>,
         limits: Limits,
@@ -74,7 +74,7 @@ impl ReplicaHandle {
     }
 
     /// Returns the receiver of the losses of a link.
-    pub fn losses(&self) -> LossReporter {
+    pub(crate) fn losses(&self) -> LossReporter {
         let (lost, subscribers) = (self.lost.clone(), self.loss_subscribers.clone());
         LossReporter::new(move |id: MessageId| {
             lost.fetch_add(1, Ordering::Relaxed);
@@ -83,7 +83,7 @@ impl ReplicaHandle {
     }
 
     /// Tells the event loop whenever another replica starts or stops rejecting this one.
-    pub async fn track_rejections(self) {
+    pub(crate) async fn track_rejections(self) {
         let mut status = self.admission.membership();
         while status.changed().await.is_ok() {
             // This fails only if the event loop has ended.
@@ -92,7 +92,7 @@ impl ReplicaHandle {
     }
 
     /// Tells the event loop which peers the links cannot reach, whenever that changes.
-    pub async fn track_unreachable(self, mut unreachable: watch::Receiver<ReplicaSet>) {
+    pub(crate) async fn track_unreachable(self, mut unreachable: watch::Receiver<ReplicaSet>) {
         let mut waiting = self.admission.waiting();
         // A link may be faster than the start of this task.
         if !waiting.borrow().is_empty() {
@@ -109,7 +109,7 @@ impl ReplicaHandle {
     }
 
     /// Lets the replica finish its open instances, and propose no others. Returns when the process may end.
-    pub async fn leave(&self) {
+    pub(crate) async fn leave(&self) {
         let (sender, mut may_end) = mpsc::unbounded_channel();
         let finished = async {
             while self.control(ControlOperation::Leave(sender.clone())).await.is_ok()
@@ -123,7 +123,7 @@ impl ReplicaHandle {
     }
 
     /// Updates the health of the replica from time to time. Never completes.
-    pub async fn track_health(self) {
+    pub(crate) async fn track_health(self) {
         let mut transfers = TransferLog::default();
         loop {
             let health = match self.status_in_time().await {
@@ -143,7 +143,7 @@ impl ReplicaHandle {
     }
 
     /// Returns what the replica says about itself to `epaxos-tui status`.
-    pub async fn diagnose(&self) -> Diagnosis {
+    pub(crate) async fn diagnose(&self) -> Diagnosis {
         let (health, figures) = match self.status_in_time().await {
             Ok(ReplicaStatus { health, lag, keys, quota, .. }) => {
                 (health, Some(Figures { lag, keys: keys as u64, bytes: quota.bytes }))
@@ -174,7 +174,7 @@ impl ReplicaHandle {
     }
 
     /// Returns the metrics of the replica, or `None` if it has stopped or does not answer in time.
-    pub async fn metrics(&self) -> Option<ReplicaMetrics> {
+    pub(crate) async fn metrics(&self) -> Option<ReplicaMetrics> {
         let (sender, mut received) = mpsc::unbounded_channel();
         let read = async {
             self.control(ControlOperation::Stats(sender)).await.ok()?;
@@ -197,7 +197,7 @@ impl ReplicaHandle {
     /// Reports all events from now on to another subscriber too, after a snapshot of the replica.
     /// A replica that has taken no steps sends a snapshot only if the subscriber `resumes`. Returns the
     /// last message from each replica that has arrived before the snapshot.
-    pub async fn subscribe(
+    pub(crate) async fn subscribe(
         &self,
         subscriber: Subscriber,
         resumes: bool,
@@ -209,7 +209,7 @@ impl ReplicaHandle {
     }
 
     /// Executes a control operation on the replica or its gate.
-    pub async fn control(
+    pub(crate) async fn control(
         &self,
         operation: impl Into<ControlOperation>,
     ) -> Result<(), ControlError> {

@@ -91,7 +91,7 @@ pub(crate) struct ClusterContext {
 impl ClusterContext {
     /// Creates the shared parts of a cluster with these options, whose replicas listen at
     /// `endpoints`. The clocks start now.
-    pub fn new(
+    pub(crate) fn new(
         options: &ClusterOptions,
         endpoints: Vec<String>,
         subscriber: Option<Subscriber>,
@@ -129,7 +129,7 @@ impl ClusterContext {
     }
 
     /// Sets the configured endpoint of an ID, for all replicas of this process.
-    pub fn configure(&self, id: ReplicaId, endpoint: String) {
+    pub(crate) fn configure(&self, id: ReplicaId, endpoint: String) {
         self.configured.set(id, endpoint);
     }
 
@@ -193,7 +193,7 @@ impl ClusterContext {
 
     /// Starts replica `id`, which the others reach through `listener`. Without a stored state, one beyond the
     /// configuration waits to join. Call this on a runtime.
-    pub fn start_replica(
+    pub(crate) fn start_replica(
         &self,
         id: ReplicaId,
         listener: Port,
@@ -207,7 +207,7 @@ impl ClusterContext {
 
     /// Like [`start_replica`](Self::start_replica). The first step of the replica discards its state, and it
     /// waits to join with this incarnation.
-    pub fn start_joiner(
+    pub(crate) fn start_joiner(
         &self,
         id: ReplicaId,
         listener: Port,

@@ -26,15 +26,15 @@ use epaxos_protocol::quorum::ReplicaSet;
 pub(crate) struct Configured(Arc<Mutex<[Option<String>; REPLICAS_MAX]>>);
 
 impl Configured {
-    pub fn new(endpoints: &[String]) -> Self {
+    pub(crate) fn new(endpoints: &[String]) -> Self {
         Self(Arc::new(Mutex::new(std::array::from_fn(|index| endpoints.get(index).cloned()))))
     }
 
-    pub fn get(&self, id: ReplicaId) -> Option<String> {
+    pub(crate) fn get(&self, id: ReplicaId) -> Option<String> {
         self.lock()[id.index()].clone()
     }
 
-    pub fn set(&self, id: ReplicaId, endpoint: String) {
+    pub(crate) fn set(&self, id: ReplicaId, endpoint: String) {
         self.lock()[id.index()] = Some(endpoint);
     }
 
@@ -99,7 +99,7 @@ impl Linker {
     }
 
     /// Returns the endpoints of the latest members that the replica knows.
-    pub fn endpoints(&self, host: &Restartable<Store>) -> Vec<String> {
+    pub(crate) fn endpoints(&self, host: &Restartable<Store>) -> Vec<String> {
         let size = host.latest_epoch().map_or(host.options().quorums, |epoch| epoch.quorums());
         let endpoint = |id| self.endpoint(host, id).unwrap_or_else(|| UNKNOWN.to_owned());
         ReplicaId::all(size.replicas()).map(endpoint).collect()
@@ -107,7 +107,7 @@ impl Linker {
 
     /// Like [`Linker::endpoints`], for a handshake. A replica that has moved, or is being replaced, names its own
     /// endpoint.
-    pub fn claimed_endpoints(&self, host: &Restartable<Store>) -> Vec<String> {
+    pub(crate) fn claimed_endpoints(&self, host: &Restartable<Store>) -> Vec<String> {
         let (me, own, mut endpoints) = (host.id(), host.membership(), self.endpoints(host));
         if let Some(claimed) =
             endpoints.get_mut(me.index()).filter(|it| !self.listening.contains(it))
@@ -121,12 +121,17 @@ impl Linker {
     }
 
     /// Returns the address that the link of an ID dials.
-    pub fn target(&self, id: ReplicaId) -> Option<&String> {
+    fn target(&self, id: ReplicaId) -> Option<&String> {
         self.open[id.index()].as_ref().map(|it| &it.address)
     }
 
     /// Lets `link` lead to the present address of an ID. It becomes `None` if the address is invalid.
-    pub fn renew(&mut self, host: &Restartable<Store>, to: ReplicaId, link: &mut Option<PeerLink>) {
+    pub(crate) fn renew(
+        &mut self,
+        host: &Restartable<Store>,
+        to: ReplicaId,
+        link: &mut Option<PeerLink>,
+    ) {
         let Some(member) = self.member(host, to) else { return };
         let address = self.locator.address_of(to, &member).unwrap_or(&member.endpoint).clone();
         if self.target(to) == Some(&address) {
@@ -153,7 +158,7 @@ impl Linker {
     }
 
     /// Ends the task of a link, if there is one.
-    pub fn close(&mut self, to: ReplicaId) {
+    pub(crate) fn close(&mut self, to: ReplicaId) {
         if self.open[to.index()].take().is_some() {
             self.admission.forget(to);
             self.unreachable.send_if_modified(|all| all.remove(to));
@@ -162,7 +167,7 @@ impl Linker {
 
     /// Looks for a member at each address that the operator has named for it. A sealed replica serves nobody, so it
     /// also tries the one from which the member calls: two changes may have named different ones.
-    pub fn search(&mut self, host: &Restartable<Store>, id: ReplicaId) {
+    pub(crate) fn search(&mut self, host: &Restartable<Store>, id: ReplicaId) {
         let Some(member) = self.member(host, id) else { return };
         let seal = host.membership().seal.as_ref();
         let wanted = seal.and_then(|it| Some(it.wanted.get(id.index())?.endpoint.clone()));
@@ -197,7 +202,7 @@ impl Linker {
 
     /// Returns the member that the present drain replaces, with its address, unless its successor has taken that
     /// over. The drain may need its vote.
-    pub fn predecessor(&self, host: &Restartable<Store>, id: ReplicaId) -> Option<Member> {
+    pub(crate) fn predecessor(&self, host: &Restartable<Store>, id: ReplicaId) -> Option<Member> {
         let own = host.membership();
         let next =
             own.decision().filter(|_| own.is_member() && self.distance == Distance::Network)?;
@@ -213,7 +218,11 @@ impl Linker {
     }
 
     /// Starts a link to a [predecessor](Linker::predecessor).
-    pub fn open_second(&self, to: ReplicaId, member: Member) -> Option<(PeerLink, OpenLink)> {
+    pub(crate) fn open_second(
+        &self,
+        to: ReplicaId,
+        member: Member,
+    ) -> Option<(PeerLink, OpenLink)> {
         let handshake = Arc::new(self.admission.with_predecessor(member.incarnation));
         let (at, ignored) = ((&*member.endpoint, self.distance), LossReporter::new(drop));
         let (link, writer) = PeerLink::new(self.codec, to, at, handshake, ignored)?;

@@ -29,12 +29,12 @@ pub(super) struct Locator {
 
 impl Locator {
     /// Returns where a member has answered last. That counts until an epoch lists it otherwise.
-    pub fn address_of(&self, id: ReplicaId, member: &Member) -> Option<&String> {
+    pub(crate) fn address_of(&self, id: ReplicaId, member: &Member) -> Option<&String> {
         self.found[id.index()].as_ref().filter(|(listed, _)| listed == member).map(|(_, at)| at)
     }
 
     /// Takes the result of a search that has ended. Returns the address if it has found its member.
-    pub fn poll(&mut self, id: ReplicaId) -> Option<&String> {
+    pub(crate) fn poll(&mut self, id: ReplicaId) -> Option<&String> {
         let result = self.searches[id.index()].as_mut()?.now_or_never()?;
         self.searches[id.index()] = None;
         Some(&self.found[id.index()].insert(result?).1)
@@ -42,7 +42,7 @@ impl Locator {
 
     /// Asks at these addresses for a member of the cluster with this roster, unless a search for its ID runs.
     /// Each address comes with the epoch that the process there must have started.
-    pub fn search(
+    pub(crate) fn search(
         &mut self,
         (id, member): (ReplicaId, Member),
         addresses: Vec<(String, u64)>,

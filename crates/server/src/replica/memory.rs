@@ -7,7 +7,7 @@ use std::process::Command;
 use rustix::process::{Resource, getrlimit};
 
 /// Returns the default of `--max-store-bytes`. `None` if the system names no limit.
-pub fn default_quota() -> Option<u64> {
+pub(crate) fn default_quota() -> Option<u64> {
     let limit = |resource| getrlimit(resource).current;
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let addresses = limit(Resource::As).map(|limit| usable_addresses(limit, processors));

@@ -21,11 +21,11 @@ use crate::security::expiry::Expiry;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 
-pub use prometheus_client::encoding::prometheus_text::CONTENT_TYPE;
+pub(super) use prometheus_client::encoding::prometheus_text::CONTENT_TYPE;
 
 /// The values of all metrics of a replica at one moment.
 #[derive(Clone, Debug)]
-pub struct ReplicaMetrics {
+pub(crate) struct ReplicaMetrics {
     /// The replica.
     pub id: ReplicaId,
     /// Its state.
@@ -44,7 +44,7 @@ pub struct ReplicaMetrics {
 
 impl ReplicaMetrics {
     /// Returns the metrics in the text format of Prometheus.
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let mut registry = Registry::with_prefix("epaxos");
         registry.register_collector(Box::new(self.clone()));
         let mut text = String::new();
@@ -68,7 +68,7 @@ impl Collector for ReplicaMetrics {
 
 impl ReplicaMetrics {
     /// Returns all metrics.
-    pub fn list(&self) -> Vec<Metric> {
+    pub(crate) fn list(&self) -> Vec<Metric> {
         let mut metrics = MetricList::default();
         self.add_commands(&mut metrics);
         self.add_state(&mut metrics);
@@ -161,7 +161,7 @@ impl ReplicaMetrics {
 
 /// A metric of a replica.
 #[derive(Clone, Debug)]
-pub struct Metric {
+pub(crate) struct Metric {
     /// The name, without the prefix `epaxos`.
     pub name: &'static str,
     /// A description in one line.
@@ -172,7 +172,7 @@ pub struct Metric {
 
 /// The values of a metric. A metric without a path has one value.
 #[derive(Clone, Debug)]
-pub enum MetricValues {
+pub(crate) enum MetricValues {
     /// A value that can rise and fall.
     Gauge(u64),
     /// Values that only rise, one for each path.
@@ -246,7 +246,7 @@ impl MetricList {
 
 /// A histogram of latencies with fixed buckets.
 #[derive(Clone, Debug)]
-pub struct LatencyBuckets {
+pub(crate) struct LatencyBuckets {
     /// The sum of all latencies, in seconds.
     pub sum: f64,
     /// The number of latencies.

@@ -12,9 +12,9 @@
 //! [`standalone`].
 
 mod backpressure;
-pub mod breakpoints;
+pub(crate) mod breakpoints;
 mod change;
-pub mod clock;
+pub(crate) mod clock;
 pub mod driver;
 pub mod event_throttle;
 pub(crate) mod handle;
@@ -22,7 +22,7 @@ pub(crate) mod launch;
 mod links;
 mod locator;
 mod memory;
-pub mod metrics;
+mod metrics;
 mod neighbours;
 pub(crate) mod options;
 #[cfg(feature = "otlp")]

@@ -42,7 +42,7 @@ fn all_with(has: impl Fn(usize) -> bool) -> ReplicaSet {
 
 impl Neighbours {
     /// Begins a round of the replica `me`, whose links reach the `linked` peers.
-    pub fn observe(
+    pub(crate) fn observe(
         &mut self,
         me: ReplicaId,
         linked: ReplicaSet,
@@ -68,19 +68,19 @@ impl Neighbours {
     }
 
     /// Returns those of the `linked` peers whose votes this replica can expect.
-    pub fn voters(&self, linked: ReplicaSet) -> ReplicaSet {
+    pub(crate) fn voters(&self, linked: ReplicaSet) -> ReplicaSet {
         linked
             .without(all_with(|index| self.useless[index] >= PATIENCE) | self.in_role(Role::Hangs))
     }
 
     /// Returns the peers that finish their own instances.
-    pub fn serving(&self) -> ReplicaSet {
+    pub(crate) fn serving(&self) -> ReplicaSet {
         self.in_role(Role::Serves)
     }
 
     /// Returns the peers that no link has reached for a while. Their own messages may still arrive, but they get no
     /// reply, so their ballots only keep others from a recovery.
-    pub fn deaf(&self) -> ReplicaSet {
+    pub(crate) fn deaf(&self) -> ReplicaSet {
         all_with(|index| self.unlinked[index] >= 2 * PATIENCE)
     }
 
@@ -88,7 +88,7 @@ impl Neighbours {
     /// none of them: each takeover would turn its command into a no-op, and likewise the next attempt.
     ///
     /// With more than `tolerated` unreachable peers, the replica takes nothing over anyway.
-    pub fn failed(&self, unreachable: ReplicaSet, tolerated: usize) -> ReplicaSet {
+    pub(crate) fn failed(&self, unreachable: ReplicaSet, tolerated: usize) -> ReplicaSet {
         let alive =
             all_with(|index| self.vouched[index] >= PATIENCE && unreachable.len() <= tolerated);
         unreachable.without(alive) | self.in_role(Role::Hangs)
@@ -96,7 +96,7 @@ impl Neighbours {
 
     /// Returns the serving peers that have lately had a congested link to the replica `me`, or are among its
     /// congested `links`. Call this once in each round.
-    pub fn congested(&mut self, me: ReplicaId, links: ReplicaSet) -> ReplicaSet {
+    pub(crate) fn congested(&mut self, me: ReplicaId, links: ReplicaSet) -> ReplicaSet {
         for id in ReplicaId::all(REPLICAS_MAX) {
             let flow = self.pulses[id.index()].map(|pulse| pulse.flow);
             let is_busy =
@@ -120,7 +120,7 @@ impl Neighbours {
     }
 
     /// Returns a peer to ask for what this replica has missed, if it is time. Call this once in each round.
-    pub fn peer_to_ask(
+    pub(crate) fn peer_to_ask(
         &mut self,
         me: ReplicaId,
         epoch: u64,

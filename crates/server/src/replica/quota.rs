@@ -45,22 +45,22 @@ pub struct QuotaStatus {
 }
 
 impl StoreQuota {
-    pub fn new(max_bytes: Option<u64>) -> Self {
+    pub(crate) fn new(max_bytes: Option<u64>) -> Self {
         Self { max_bytes, ..Self::default() }
     }
 
-    pub fn status(&self, replica: Option<&Replica<Store>>) -> QuotaStatus {
+    pub(crate) fn status(&self, replica: Option<&Replica<Store>>) -> QuotaStatus {
         let Self { max_bytes, refused, .. } = *self;
         QuotaStatus { bytes: replica.map_or(0, store_bytes), max_bytes, refused }
     }
 
     /// Records that the backlog of the replica contains all admitted requests, apart from so many bytes.
-    pub fn note_proposed(&mut self, waiting_bytes: u64) {
+    pub(crate) fn note_proposed(&mut self, waiting_bytes: u64) {
         self.admitted = waiting_bytes;
     }
 
     /// Answers and removes the requests for which the store has no room. A batch stays or leaves whole.
-    pub fn admit(
+    pub(crate) fn admit(
         &mut self,
         host: &Restartable<Store>,
         requests: &mut Vec<PendingRequest>,
@@ -118,7 +118,7 @@ impl StoreQuota {
     }
 
     /// Returns the generation for a compaction, if the replica should propose one now. Call this in each round.
-    pub fn due_compaction(&mut self, replica: &Replica<Store>) -> Option<u64> {
+    pub(crate) fn due_compaction(&mut self, replica: &Replica<Store>) -> Option<u64> {
         // The time between two compactions begins when the work of the first has ended.
         let max_bytes = self.max_bytes.filter(|_| !replica.is_sweeping())?;
         self.pressure = self.pressure.saturating_sub(1);

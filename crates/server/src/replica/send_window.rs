@@ -50,19 +50,19 @@ impl Flight {
 
 impl SendWindow {
     /// Returns for how many more bytes the window has room.
-    pub fn room(&self) -> u64 {
+    pub(crate) fn room(&self) -> u64 {
         let used = self.in_flight + if self.is_blocked { 0 } else { self.held };
         (WINDOW_MIN + self.credit).min(WINDOW_MAX).saturating_sub(used)
     }
 
     /// Returns how long the leader takes at present to decide and store an instance.
-    pub fn latency(&self, now: Time) -> Duration {
+    pub(crate) fn latency(&self, now: Time) -> Duration {
         let oldest = self.unstored.front().or(self.undecided.front());
         oldest.map_or(self.latency, |(_, flight)| now.since(flight.proposed).max(self.latency))
     }
 
     /// Counts the commands that wait at hot keys. Those of a blocked key must not stop all others.
-    pub fn record_held(&mut self, now: Time, bytes: u64) {
+    pub(crate) fn record_held(&mut self, now: Time, bytes: u64) {
         if bytes < self.held || self.held == 0 {
             self.released = now;
         }
@@ -70,13 +70,13 @@ impl SendWindow {
         self.is_blocked = now.since(self.released) > 2 * TARGET;
     }
 
-    pub fn record_proposal(&mut self, now: Time, slot: u64, bytes: u64) {
+    pub(crate) fn record_proposal(&mut self, now: Time, slot: u64, bytes: u64) {
         self.undecided.push_back((slot, Flight { proposed: now, bytes }));
         self.in_flight += bytes;
     }
 
     /// Lets the first instances, as long as they are decided, wait for a journal entry.
-    pub fn record_decisions(&mut self, entry: u64, mut is_decided: impl FnMut(u64) -> bool) {
+    pub(crate) fn record_decisions(&mut self, entry: u64, mut is_decided: impl FnMut(u64) -> bool) {
         while let Some(&(_, flight)) = self.undecided.front().filter(|(slot, _)| is_decided(*slot))
         {
             self.undecided.pop_front();
@@ -85,7 +85,7 @@ impl SendWindow {
     }
 
     /// Records that the disk has so many journal entries.
-    pub fn record_stored(&mut self, now: Time, entries: u64) {
+    pub(crate) fn record_stored(&mut self, now: Time, entries: u64) {
         let mut earned = 0;
         while let Some(&(_, flight)) = self.unstored.front().filter(|(entry, _)| *entry <= entries)
         {

@@ -136,7 +136,7 @@ impl Default for PathLatencies {
 
 impl PathLatencies {
     /// Returns the latencies of the commands that were committed on one path.
-    pub fn on(&self, path: Path) -> &Histogram<u64> {
+    pub(crate) fn on(&self, path: Path) -> &Histogram<u64> {
         &self.0[path as usize]
     }
 

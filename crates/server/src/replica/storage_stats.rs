@@ -18,23 +18,23 @@ pub struct StorageStats {
 
 /// The statistics that a storage thread updates, and others read.
 #[derive(Clone, Debug)]
-pub struct StorageCounters(Arc<Mutex<StorageStats>>);
+pub(crate) struct StorageCounters(Arc<Mutex<StorageStats>>);
 
 impl StorageCounters {
     /// Creates the counters for a journal of this size.
-    pub fn new(journal_bytes: u64) -> Self {
+    pub(crate) fn new(journal_bytes: u64) -> Self {
         Self(Arc::new(Mutex::new(StorageStats { writes: latencies(), journal_bytes })))
     }
 
     /// Records a write.
-    pub fn add(&self, time: Duration, journal_bytes: u64) {
+    pub(crate) fn add(&self, time: Duration, journal_bytes: u64) {
         let mut stats = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         record(&mut stats.writes, Some(time), 1);
         stats.journal_bytes = journal_bytes;
     }
 
     /// Returns the statistics.
-    pub fn read(&self) -> StorageStats {
+    pub(crate) fn read(&self) -> StorageStats {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }

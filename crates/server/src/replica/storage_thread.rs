@@ -66,17 +66,17 @@ impl RequestQueue {
 
 /// Stores the known incarnations of other replicas.
 #[derive(Clone, Debug)]
-pub struct PeerStorage(RequestQueue);
+pub(crate) struct PeerStorage(RequestQueue);
 
 impl PeerStorage {
     /// Replaces the stored incarnations. Entries of the journal that the replica creates after this
     /// call are not stored before them.
-    pub fn set(&self, peers: Vec<(ReplicaId, u128)>) {
+    pub(crate) fn set(&self, peers: Vec<(ReplicaId, u128)>) {
         self.0.send(StorageRequest::SetPeers(peers));
     }
 
     /// Replaces the stored starts.
-    pub fn set_starts(&self, starts: Starts) {
+    pub(crate) fn set_starts(&self, starts: Starts) {
         self.0.send(StorageRequest::SetStarts(starts));
     }
 }
@@ -98,7 +98,7 @@ impl StorageThread {
     }
 
     /// Returns a handle that stores incarnations.
-    pub fn peers(&self) -> PeerStorage {
+    pub(crate) fn peers(&self) -> PeerStorage {
         PeerStorage(self.requests.clone())
     }
 
@@ -113,7 +113,7 @@ impl StorageThread {
     }
 
     /// Returns whether the journal is so long that the replica should begin a checkpoint.
-    pub fn is_checkpoint_due(&self) -> bool {
+    fn is_checkpoint_due(&self) -> bool {
         self.is_checkpoint_due.load(Ordering::Relaxed)
     }
 

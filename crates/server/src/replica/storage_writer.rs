@@ -15,11 +15,11 @@ use epaxos_protocol::replica::{Options, StoredState};
 
 /// The result of a write: the number of entries on the disk since the start, or the reason why the
 /// replica can store nothing more.
-pub type Stored = Result<u64, Arc<str>>;
+pub(crate) type Stored = Result<u64, Arc<str>>;
 
 /// The open files of a replica, and the thread that makes a checkpoint of them.
 #[derive(Debug)]
-pub struct StorageWriter {
+pub(crate) struct StorageWriter {
     storage: ReplicaStorage,
     counters: StorageCounters,
     options: Options,
@@ -45,7 +45,7 @@ enum CheckpointStage {
 
 impl StorageWriter {
     /// Returns a writer for these files. It sets `is_checkpoint_due` when the journal has become long.
-    pub fn new(
+    pub(crate) fn new(
         storage: ReplicaStorage,
         counters: StorageCounters,
         options: Options,
@@ -64,7 +64,7 @@ impl StorageWriter {
 
     /// Writes changes. Returns after they are on the disk. After an error, all further calls return
     /// this error.
-    pub fn write(&mut self, changes: &StorageChanges) -> Stored {
+    pub(crate) fn write(&mut self, changes: &StorageChanges) -> Stored {
         if self.failure.is_none()
             && let Err(error) = self.try_write(changes)
         {
@@ -74,7 +74,7 @@ impl StorageWriter {
     }
 
     /// Records an error of a checkpoint.
-    pub fn fail_checkpoint(&mut self, cause: StorageCause) -> Stored {
+    pub(crate) fn fail_checkpoint(&mut self, cause: StorageCause) -> Stored {
         let error = self.storage.error(cause);
         self.fail(&error)
     }
@@ -114,7 +114,7 @@ impl StorageWriter {
 
     /// Begins a checkpoint of the stored state. `copy` is a copy of this state, if there is one. Calls
     /// `on_end` with the result.
-    pub fn begin_checkpoint(
+    pub(crate) fn begin_checkpoint(
         &mut self,
         copy: Option<Box<StoredState<Store>>>,
         on_end: impl FnOnce(Result<NewCheckpoint, StorageCause>) + Send + 'static,
@@ -149,7 +149,7 @@ impl StorageWriter {
     }
 
     /// Cancels a checkpoint, and waits for the end of its thread. The files can be closed only then.
-    pub fn cancel_checkpoint(&mut self) {
+    pub(crate) fn cancel_checkpoint(&mut self) {
         let stage = std::mem::replace(&mut self.checkpoint, CheckpointStage::None);
         if let CheckpointStage::Running { is_cancelled, thread } = stage {
             is_cancelled.store(true, Ordering::Relaxed);

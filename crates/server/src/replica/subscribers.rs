@@ -28,37 +28,37 @@ pub(super) struct Behind {
 
 impl Subscribers {
     /// Creates the subscribers of a new replica.
-    pub fn new(first: Option<Subscriber>) -> Self {
+    pub(crate) fn new(first: Option<Subscriber>) -> Self {
         Self { throttles: first.into_iter().map(EventThrottle::new).collect(), steps: 0 }
     }
 
     /// Adds a subscriber. It needs a snapshot if the replica has taken steps, or if the subscriber
     /// `resumes`: it may then know the state of an earlier process.
-    pub fn add(&mut self, subscriber: Subscriber, resumes: bool) -> Option<Behind> {
+    pub(crate) fn add(&mut self, subscriber: Subscriber, resumes: bool) -> Option<Behind> {
         self.throttles.push(EventThrottle::new(subscriber));
         let behind = Behind { index: self.throttles.len() - 1, skipped: self.steps };
         (self.steps > 0 || resumes).then_some(behind)
     }
 
     /// Returns whether a subscriber receives the steps of the replica now.
-    pub fn is_reporting(&self) -> bool {
+    pub(crate) fn is_reporting(&self) -> bool {
         self.throttles.iter().any(EventThrottle::is_reporting)
     }
 
     /// Returns whether a subscriber reads the states of the replica.
-    pub fn read_states(&self) -> bool {
+    pub(crate) fn read_states(&self) -> bool {
         self.throttles.iter().any(|throttle| throttle.subscriber().reads_states)
     }
 
     /// Returns whether a subscriber receives the whole state of a large replica too. One in this process
     /// shares the keys and values with the replica.
-    pub fn takes_any_state(&self, behind: Behind) -> bool {
+    pub(crate) fn takes_any_state(&self, behind: Behind) -> bool {
         let subscriber = self.throttles[behind.index].subscriber();
         subscriber.reads_states && !subscriber.is_remote
     }
 
     /// Reports a step. Calls `before` once before the first report, if there is one.
-    pub fn step(&mut self, step: &Arc<Step>, before: impl FnOnce(&Arc<Step>)) {
+    pub(crate) fn step(&mut self, step: &Arc<Step>, before: impl FnOnce(&Arc<Step>)) {
         self.steps += 1;
         let mut before = Some(before);
         for throttle in &mut self.throttles {
@@ -72,23 +72,23 @@ impl Subscribers {
     }
 
     /// Counts a step that no subscriber receives.
-    pub fn skip(&mut self) {
+    pub(crate) fn skip(&mut self) {
         self.steps += 1;
         self.throttles.iter_mut().for_each(EventThrottle::skip);
     }
 
     /// Reports another event to the subscribers that receive steps now.
-    pub fn report(&self, event: &ClusterEvent) {
+    pub(crate) fn report(&self, event: &ClusterEvent) {
         self.throttles.iter().for_each(|throttle| throttle.report(event));
     }
 
     /// Returns the time of the next call of [`Subscribers::resume`].
-    pub fn next_check(&self) -> Option<Instant> {
+    pub(crate) fn next_check(&self) -> Option<Instant> {
         self.throttles.iter().filter_map(EventThrottle::next_check).min()
     }
 
     /// Returns the subscribers that have caught up, and receive events again after a snapshot.
-    pub fn resume(&mut self, replica: ReplicaId, now: Instant) -> Vec<Behind> {
+    pub(crate) fn resume(&mut self, replica: ReplicaId, now: Instant) -> Vec<Behind> {
         let throttles = self.throttles.iter_mut().enumerate();
         let resumed = throttles.filter_map(|(index, throttle)| {
             throttle.resume(replica, now).map(|skipped| Behind { index, skipped })
@@ -97,7 +97,7 @@ impl Subscribers {
     }
 
     /// Reports a snapshot to one subscriber.
-    pub fn show(&mut self, to: Behind, step: &Arc<Step>, before: impl FnOnce(&Arc<Step>)) {
+    pub(crate) fn show(&mut self, to: Behind, step: &Arc<Step>, before: impl FnOnce(&Arc<Step>)) {
         self.throttles[to.index].step(step, before);
     }
 }
@@ -110,14 +110,14 @@ pub(crate) struct LossSubscribers(Arc<Mutex<Vec<Subscriber>>>);
 impl LossSubscribers {
     /// Adds a subscriber. Call this before its first snapshot, so that it misses no loss of a
     /// message whose sending it has seen.
-    pub fn add(&self, subscriber: Subscriber) {
+    pub(crate) fn add(&self, subscriber: Subscriber) {
         let mut subscribers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         subscribers.retain(|subscriber| !subscriber.reports.is_closed());
         subscribers.push(subscriber);
     }
 
     /// Reports that a link has given up a message.
-    pub fn report(&self, id: MessageId) {
+    pub(crate) fn report(&self, id: MessageId) {
         for Subscriber { reports, backlog, .. } in
             self.0.lock().unwrap_or_else(PoisonError::into_inner).iter()
         {

@@ -14,7 +14,7 @@ pub(crate) struct Tasks {
 
 impl Tasks {
     /// Starts a task that ends when the tasks are cancelled.
-    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let cancel = self.cancel.clone();
         self.track(async move {
             cancel.run_until_cancelled(task).await;
@@ -22,12 +22,12 @@ impl Tasks {
     }
 
     /// Starts a task that ends by itself after the cancellation.
-    pub fn track(&self, task: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn track(&self, task: impl Future<Output = ()> + Send + 'static) {
         world::spawn(self.tracker.track_future(task));
     }
 
     /// Cancels all tasks and waits for their end.
-    pub async fn shutdown(&self) {
+    pub(crate) async fn shutdown(&self) {
         self.cancel.cancel();
         self.tracker.close();
         self.tracker.wait().await;

@@ -18,7 +18,7 @@ pub(super) struct TransferLog {
 
 impl TransferLog {
     /// Logs the progress in the status of a replica, if it is time.
-    pub fn update(&mut self, id: ReplicaId, status: &ReplicaStatus) {
+    pub(crate) fn update(&mut self, id: ReplicaId, status: &ReplicaStatus) {
         if std::mem::replace(&mut self.installed, status.installed_snapshots) < self.installed {
             info!("{id} has installed a snapshot with {} keys", status.keys);
         }

@@ -44,7 +44,7 @@ pub enum AccessPolicy {
 
 impl AccessPolicy {
     /// Returns the credentials for TLS, if the replica uses it.
-    pub fn credentials(&self) -> Option<&Credentials> {
+    pub(crate) fn credentials(&self) -> Option<&Credentials> {
         match self {
             Self::Local | Self::Everyone => None,
             Self::Certificates(credentials) => Some(credentials),
@@ -147,7 +147,7 @@ impl Credentials {
 
     /// Returns whether a process that dials `host` accepts the name in the certificate. Brackets around
     /// an IPv6 address are optional.
-    pub fn is_valid_for(&self, host: &str) -> bool {
+    pub(crate) fn is_valid_for(&self, host: &str) -> bool {
         let name = ServerName::try_from(host.trim_matches(['[', ']']));
         match (EndEntityCert::try_from(&*self.certificate), name) {
             (Ok(own), Ok(name)) => own.verify_is_valid_for_subject_name(&name).is_ok(),

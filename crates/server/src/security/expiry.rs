@@ -41,7 +41,7 @@ impl Expiry {
     }
 
     /// Logs the warnings now, and then once a day. Never completes.
-    pub async fn warn_daily(self) {
+    pub(crate) async fn warn_daily(self) {
         loop {
             let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
             for warning in self.warnings(now.as_secs()) {

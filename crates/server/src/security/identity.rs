@@ -39,7 +39,7 @@ impl PeerIdentity {
 }
 
 /// Returns the identity of the process at the other end of a TLS connection.
-pub fn of_peer(connection: &CommonState) -> Option<PeerIdentity> {
+pub(crate) fn of_peer(connection: &CommonState) -> Option<PeerIdentity> {
     connection.peer_certificates()?.first().and_then(PeerIdentity::of)
 }
 

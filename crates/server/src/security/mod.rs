@@ -5,6 +5,6 @@
 
 pub mod authority;
 pub mod credentials;
-pub mod expiry;
+pub(crate) mod expiry;
 pub mod identity;
-pub mod tls_error;
+pub(crate) mod tls_error;

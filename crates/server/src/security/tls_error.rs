@@ -5,13 +5,13 @@ use std::io;
 use tokio_rustls::rustls::{AlertDescription, CertificateError, Error};
 
 /// Returns the TLS error behind a failed read or write of a connection. `None` if it has another cause.
-pub fn cause(error: &io::Error) -> Option<&Error> {
+pub(crate) fn cause(error: &io::Error) -> Option<&Error> {
     error.get_ref()?.downcast_ref()
 }
 
 /// Describes an error, as a clause without a full stop. The subject of the clause is a certificate, or
 /// the other end of the connection.
-pub fn describe(error: &Error) -> String {
+pub(crate) fn describe(error: &Error) -> String {
     match error {
         Error::NoCertificatesPresented => "the client sent no certificate".to_owned(),
         Error::InvalidCertificate(reason) => describe_certificate(reason),

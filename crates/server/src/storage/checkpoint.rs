@@ -18,7 +18,7 @@ use epaxos_protocol::stored_writes::StoredWrites;
 
 /// Writes a checkpoint over the old contents of a file. Returns the number of its parts, which are
 /// then on the disk. Stops with an error if `is_cancelled` returns true.
-pub fn write(
+pub(crate) fn write(
     file: &RecordFile,
     state: &StoredState<Store>,
     is_cancelled: impl Fn() -> bool,
@@ -70,13 +70,13 @@ pub(super) struct CheckpointWriter<'a> {
 
 impl CheckpointWriter<'_> {
     /// Adds the next key and its value.
-    pub fn add_value(&mut self, key: &Key, value: &Value) -> Result<(), StorageCause> {
+    pub(crate) fn add_value(&mut self, key: &Key, value: &Value) -> Result<(), StorageCause> {
         let values = vec![encode_value(key, value)];
         self.add(&v1::CheckpointPart { values, ..v1::CheckpointPart::default() })
     }
 
     /// Adds the next record of named writes.
-    pub fn add_writes(&mut self, record: StoredWrites) -> Result<(), StorageCause> {
+    pub(crate) fn add_writes(&mut self, record: StoredWrites) -> Result<(), StorageCause> {
         self.add(&v1::CheckpointPart {
             writes: vec![encode_writes(record)],
             ..v1::CheckpointPart::default()

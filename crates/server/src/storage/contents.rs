@@ -9,7 +9,7 @@ use epaxos_protocol::stored_writes::StoredWrites;
 use epaxos_protocol::validity::COUNT_MAX;
 
 /// Converts the contents of a store.
-pub fn to_contents(contents: &StoredContents) -> v1::StoreContents {
+pub(crate) fn to_contents(contents: &StoredContents) -> v1::StoreContents {
     let StoredContents { executed, values, writes } = contents;
     v1::StoreContents {
         executed: *executed,
@@ -19,7 +19,7 @@ pub fn to_contents(contents: &StoredContents) -> v1::StoreContents {
 }
 
 /// Converts the contents of a store back.
-pub fn from_contents(stored: &v1::StoreContents) -> Result<StoredContents, InvalidPart> {
+pub(crate) fn from_contents(stored: &v1::StoreContents) -> Result<StoredContents, InvalidPart> {
     let v1::StoreContents { executed, values, writes } = stored;
     Ok(StoredContents {
         executed: from_count(*executed)?,
@@ -34,13 +34,13 @@ pub(super) fn from_count(stored: u64) -> Result<u64, InvalidPart> {
 }
 
 /// Converts keys and their values back.
-pub fn from_values(stored: &[Vec<u8>]) -> Result<Vec<(Key, Value)>, InvalidPart> {
+pub(crate) fn from_values(stored: &[Vec<u8>]) -> Result<Vec<(Key, Value)>, InvalidPart> {
     let values = stored.iter().map(|value| decode_value(value).ok_or(InvalidPart("a value")));
     values.collect()
 }
 
 /// Converts the writes of keys back.
-pub fn from_writes(stored: &[Vec<u8>]) -> Result<Vec<StoredWrites>, InvalidPart> {
+pub(crate) fn from_writes(stored: &[Vec<u8>]) -> Result<Vec<StoredWrites>, InvalidPart> {
     let invalid = InvalidPart("the record of the writes of a key");
     stored.iter().map(|writes| decode_writes(writes).ok_or(invalid)).collect()
 }

@@ -89,4 +89,4 @@ pub enum StorageCause {
 }
 
 /// The version of the storage format that this program writes. It migrates version 2.
-pub const FORMAT_VERSION: u64 = 3;
+pub(crate) const FORMAT_VERSION: u64 = 3;

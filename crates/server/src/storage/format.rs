@@ -31,7 +31,10 @@ pub fn to_entry(entry: &JournalEntry) -> v1::JournalEntry {
 
 /// Converts an entry back. `before` is the state before it, which contains the commands that the
 /// entry omits.
-pub fn from_entry(entry: v1::JournalEntry, before: &Durable) -> Result<JournalEntry, InvalidPart> {
+pub(crate) fn from_entry(
+    entry: v1::JournalEntry,
+    before: &Durable,
+) -> Result<JournalEntry, InvalidPart> {
     let known_payload = |stored: &v1::Instance| {
         let id = from_id(stored.id.as_ref()?).ok()?;
         let is_in_cluster = id.replica.index() < before.instances.rows();
@@ -59,7 +62,11 @@ fn to_changed(changed: &ChangedInstance) -> v1::Instance {
 }
 
 /// Converts an instance, without its commands if they are stored.
-pub fn to_instance(id: InstanceId, instance: &Instance, is_payload_stored: bool) -> v1::Instance {
+pub(crate) fn to_instance(
+    id: InstanceId,
+    instance: &Instance,
+    is_payload_stored: bool,
+) -> v1::Instance {
     let payload = instance.payload.as_ref();
     let initial = instance.initial.as_ref().map(|initial| v1::Proposal {
         // Both payloads are usually one allocation.
@@ -96,7 +103,7 @@ pub fn to_instance(id: InstanceId, instance: &Instance, is_payload_stored: bool)
 }
 
 /// Converts an instance back. `known` are its commands, if they are stored elsewhere.
-pub fn from_instance(
+pub(crate) fn from_instance(
     stored: v1::Instance,
     known: Option<Payload>,
 ) -> Result<(InstanceId, Instance), InvalidPart> {
@@ -141,7 +148,7 @@ pub fn from_instance(
 }
 
 /// Converts the progress of a log.
-pub fn to_progress(progress: &LogProgress) -> v1::LogProgress {
+pub(crate) fn to_progress(progress: &LogProgress) -> v1::LogProgress {
     let executed_by = progress.executed_by.iter();
     v1::LogProgress {
         next_slot: progress.next_slot,
@@ -156,7 +163,7 @@ pub fn to_progress(progress: &LogProgress) -> v1::LogProgress {
 }
 
 /// Converts the progress of a log back.
-pub fn from_progress(stored: &v1::LogProgress) -> Result<LogProgress, InvalidPart> {
+pub(crate) fn from_progress(stored: &v1::LogProgress) -> Result<LogProgress, InvalidPart> {
     let executed_by = stored.executed_by.iter();
     let membership = |bytes| decode_membership(bytes).ok_or(InvalidPart("the list of members"));
     Ok(LogProgress {
@@ -180,7 +187,7 @@ fn from_id(stored: &v1::InstanceId) -> Result<InstanceId, InvalidPart> {
 }
 
 /// Returns the replica with this number.
-pub fn from_replica(number: u32) -> Result<ReplicaId, InvalidPart> {
+pub(crate) fn from_replica(number: u32) -> Result<ReplicaId, InvalidPart> {
     let valid = u8::try_from(number).ok().filter(|id| usize::from(*id) < REPLICAS_MAX);
     valid.map(ReplicaId).ok_or(InvalidPart("the number of a replica"))
 }

@@ -16,7 +16,7 @@ use epaxos_protocol::journal::{JournalEntry, StoredContents};
 const INVALID: InvalidPart = InvalidPart("a part of a snapshot");
 
 /// Appends the parts of an entry that installs a snapshot. Returns their name for the next record.
-pub fn write(
+pub(crate) fn write(
     journal: &mut Journal,
     entry: &JournalEntry,
 ) -> Result<v1::Installation, StorageCause> {
@@ -69,7 +69,10 @@ fn in_parts<T: Message>(mut items: impl Iterator<Item = T>) -> impl Iterator<Ite
 }
 
 /// Returns the entry whose parts are in these records. `filter` may replace the values of each part.
-pub fn read(records: &JournalPart, filter: &ValueFilter) -> Result<JournalEntry, StorageCause> {
+pub(crate) fn read(
+    records: &JournalPart,
+    filter: &ValueFilter,
+) -> Result<JournalEntry, StorageCause> {
     let (mut whole, no_log) = (None::<JournalEntry>, Durable::new(0));
     for_each_part(records, |part| {
         let mut part = from_entry(part, &no_log)?;
@@ -89,7 +92,7 @@ pub fn read(records: &JournalPart, filter: &ValueFilter) -> Result<JournalEntry,
 }
 
 /// Passes the part in each of these records to `visit`, in order. Stops at the first error.
-pub fn for_each_part(
+pub(crate) fn for_each_part(
     records: &JournalPart,
     mut visit: impl FnMut(v1::JournalEntry) -> Result<(), StorageCause>,
 ) -> Result<(), StorageCause> {

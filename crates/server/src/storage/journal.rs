@@ -171,7 +171,7 @@ impl Journal {
     }
 
     /// Returns the latest settings.
-    pub fn settings(&self) -> &v1::JournalSettings {
+    pub(crate) fn settings(&self) -> &v1::JournalSettings {
         &self.settings
     }
 
@@ -187,12 +187,12 @@ impl Journal {
     }
 
     /// Returns the number of the next record.
-    pub fn end(&self) -> u64 {
+    pub(crate) fn end(&self) -> u64 {
         self.segments[self.active].end
     }
 
     /// Returns the number of bytes in the files that contain necessary records.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         let first = self.first_needed();
         self.segments.iter().filter(|segment| segment.end > first).map(Segment::bytes).sum()
     }
@@ -232,7 +232,7 @@ impl Journal {
     }
 
     /// Returns the necessary records so far. Continues in the other file, if that has none of them.
-    pub fn split(&mut self) -> Result<JournalPart, StorageCause> {
+    pub(crate) fn split(&mut self) -> Result<JournalPart, StorageCause> {
         let part = self.records();
         let (first, end) = (self.first_needed(), self.end());
         let other = &mut self.segments[1 - self.active];
@@ -245,7 +245,7 @@ impl Journal {
     }
 
     /// Returns the necessary records.
-    pub fn records(&self) -> JournalPart {
+    pub(crate) fn records(&self) -> JournalPart {
         let first = self.first_needed();
         let mut segments = self.segments.clone();
         segments.sort_by_key(|segment| segment.end);
@@ -272,7 +272,7 @@ const REUSED_MAX: u64 = 256 << 20;
 
 /// The records in a range. They remain readable until a checkpoint covers them.
 #[derive(Debug)]
-pub struct JournalPart {
+pub(crate) struct JournalPart {
     /// The segments, oldest first.
     segments: [Segment; 2],
     first: u64,
@@ -281,7 +281,7 @@ pub struct JournalPart {
 
 impl JournalPart {
     /// Returns the number after the last record.
-    pub fn end(&self) -> u64 {
+    pub(crate) fn end(&self) -> u64 {
         self.end
     }
 
@@ -291,7 +291,7 @@ impl JournalPart {
     }
 
     /// Passes each record to `apply`, in order. Stops at the first error.
-    pub fn for_each(
+    pub(crate) fn for_each(
         &self,
         mut apply: impl FnMut(v1::JournalRecord) -> Result<(), StorageCause>,
     ) -> Result<(), StorageCause> {

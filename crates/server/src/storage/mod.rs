@@ -18,14 +18,14 @@
 //! on the disk. The program that runs the replica must not send a message before that if the
 //! message depends on these changes.
 
-pub mod checkpoint;
-pub mod contents;
+mod checkpoint;
+mod contents;
 pub mod error;
 mod folder;
 pub mod format;
 pub mod identity;
 mod installation;
-pub mod invalid_part;
+mod invalid_part;
 pub mod journal;
 mod locked_file;
 mod opening;

@@ -33,7 +33,7 @@ pub(super) struct OpenFiles {
 
 impl OpenFiles {
     /// Takes step 1 of a creation, unless the files are in use.
-    pub fn create(media: &Media, identity: StorageIdentity) -> Result<(), StorageCause> {
+    pub(crate) fn create(media: &Media, identity: StorageIdentity) -> Result<(), StorageCause> {
         let [a, b, c, d] = media.each_ref().map(|medium| medium.length());
         if !is_unused([a?, b?, c?, d?]) {
             return Ok(());
@@ -43,7 +43,7 @@ impl OpenFiles {
     }
 
     /// Reads the owner and the journal, and changes nothing.
-    pub fn read(media: Media) -> Result<Self, StorageCause> {
+    pub(crate) fn read(media: Media) -> Result<Self, StorageCause> {
         let files = media.map(RecordFile::new);
         for index in FIRST_CHECKPOINT..files.len() {
             if let Some(planned) = Self::read_plan(&files, index)? {
@@ -86,28 +86,28 @@ impl OpenFiles {
     }
 
     /// Returns the version of the format.
-    pub fn version(&self) -> u64 {
+    pub(crate) fn version(&self) -> u64 {
         self.files[0].version()
     }
 
     /// Returns whether the files need a migration before they can be written.
-    pub fn is_former(&self) -> bool {
+    pub(crate) fn is_former(&self) -> bool {
         self.version() == UNPLACED_VERSION
     }
 
     /// Returns the file of the checkpoints with this number.
-    pub fn checkpoint_file(&self, number: u32) -> Result<&RecordFile, InvalidPart> {
+    pub(crate) fn checkpoint_file(&self, number: u32) -> Result<&RecordFile, InvalidPart> {
         let file = self.files[FIRST_CHECKPOINT..].get(number as usize);
         file.ok_or(InvalidPart("the number of the checkpoint"))
     }
 
     /// Returns the number of the file that does not contain the valid checkpoint.
-    pub fn spare_checkpoint(&self) -> u32 {
+    pub(crate) fn spare_checkpoint(&self) -> u32 {
         u32::from(self.journal.settings().checkpoint.is_some_and(|valid| valid.file == 0))
     }
 
     /// Takes step 1 of a migration. `write_state` writes a checkpoint, and returns the number of its parts.
-    pub fn begin_migration(
+    pub(crate) fn begin_migration(
         &mut self,
         write_state: impl FnOnce(&RecordFile) -> Result<u64, StorageCause>,
     ) -> Result<(), StorageCause> {
@@ -128,7 +128,7 @@ impl OpenFiles {
 
     /// Takes steps 2 and 3, if necessary. Afterwards, all that this process has read is on the disk, even if
     /// a sync of an earlier process has failed.
-    pub fn prepare_writing(&mut self) -> Result<(), StorageCause> {
+    pub(crate) fn prepare_writing(&mut self) -> Result<(), StorageCause> {
         if let Some(planned) = self.planned.take() {
             write_plan(&self.files[planned], self.identity, self.journal.settings())?;
             for (_, file) in self.files.iter().enumerate().filter(|(index, _)| *index != planned) {

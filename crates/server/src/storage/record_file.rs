@@ -87,7 +87,7 @@ impl RecordFile {
     }
 
     /// Returns the version of the format in which this value reads and writes.
-    pub fn version(&self) -> u64 {
+    pub(crate) fn version(&self) -> u64 {
         if self.place.is_some() { FORMAT_VERSION } else { UNPLACED_VERSION }
     }
 
@@ -102,7 +102,7 @@ impl RecordFile {
     }
 
     /// Returns the owner of the file and the version of its format, or `None` if the file is empty.
-    pub fn owner(&self) -> Result<Option<(StorageIdentity, u64)>, StorageCause> {
+    pub(crate) fn owner(&self) -> Result<Option<(StorageIdentity, u64)>, StorageCause> {
         if self.length()? == 0 {
             return Ok(None);
         }
@@ -135,7 +135,7 @@ impl RecordFile {
     }
 
     /// Returns the valid marks.
-    pub fn marks(&self) -> io::Result<Vec<NumberedRecord>> {
+    pub(crate) fn marks(&self) -> io::Result<Vec<NumberedRecord>> {
         let marks = MARKS.map(|position| self.of_generation(0).read(position));
         marks.into_iter().filter_map(Result::transpose).collect()
     }
@@ -146,13 +146,13 @@ impl RecordFile {
     }
 
     /// Removes both marks. Returns after this is on the disk.
-    pub fn clear_marks(&self) -> io::Result<()> {
+    pub(crate) fn clear_marks(&self) -> io::Result<()> {
         self.medium.write(MARKS[0], &[0; MARKS.len() * BLOCK_BYTES])?;
         self.sync()
     }
 
     /// Returns the length of the file in bytes.
-    pub fn length(&self) -> io::Result<u64> {
+    pub(crate) fn length(&self) -> io::Result<u64> {
         self.medium.length()
     }
 
@@ -162,7 +162,7 @@ impl RecordFile {
     }
 
     /// Returns after all written records are on the disk.
-    pub fn sync(&self) -> io::Result<()> {
+    pub(crate) fn sync(&self) -> io::Result<()> {
         self.medium.sync()
     }
 
@@ -174,7 +174,7 @@ impl RecordFile {
     }
 
     /// Like [`RecordFile::write`], for a message as the body.
-    pub fn write_message(
+    fn write_message(
         &self,
         position: u64,
         number: u64,
@@ -237,7 +237,7 @@ impl RecordFile {
     }
 
     /// Returns the number of the first record after the marks, without checking the record.
-    pub fn first_number(&self) -> io::Result<u64> {
+    pub(crate) fn first_number(&self) -> io::Result<u64> {
         Ok(self.header(self.first_position())?.map_or(0, |header| header.number))
     }
 
@@ -259,7 +259,7 @@ impl RecordFile {
     ///
     /// The values in an old record may look like records. The search therefore skips valid old records,
     /// and accepts only a change with a number that is possible at its position.
-    pub fn has_later(&self, position: u64, number: u64) -> io::Result<bool> {
+    pub(crate) fn has_later(&self, position: u64, number: u64) -> io::Result<bool> {
         let (length, mut at) = (self.length()?, position);
         while at < length {
             let possible = ..=number + (at - position) / SECTOR as u64;
@@ -313,9 +313,9 @@ const HEADER: usize = 16;
 const CHECKSUM: usize = 4;
 
 /// The alignment of records in version 2, in bytes.
-pub const SECTOR: usize = 512;
+const SECTOR: usize = 512;
 
 /// The alignment of records: the largest sector of a disk, and a page of the system's cache.
-pub const BLOCK: u64 = BLOCK_BYTES as u64;
+const BLOCK: u64 = BLOCK_BYTES as u64;
 
 const BLOCK_BYTES: usize = 4096;

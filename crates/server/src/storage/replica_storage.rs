@@ -49,7 +49,7 @@ pub struct StorageChanges {
 
 impl StorageChanges {
     /// Returns whether there is nothing to store.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         let Self { entries, peers, checkpoint, starts } = self;
         entries.is_empty() && peers.is_none() && checkpoint.is_none() && starts.is_none()
     }
@@ -165,7 +165,7 @@ impl ReplicaStorage {
     }
 
     /// Returns the version of the format of the files.
-    pub fn version(&self) -> u64 {
+    pub(crate) fn version(&self) -> u64 {
         self.files.version()
     }
 
@@ -180,7 +180,7 @@ impl ReplicaStorage {
     }
 
     /// Returns the size of all files in bytes.
-    pub fn bytes(&self) -> io::Result<u64> {
+    pub(crate) fn bytes(&self) -> io::Result<u64> {
         let sizes = FILES.map(|name| self.path.join(name).metadata());
         sizes.into_iter().map(|metadata| Ok(metadata?.len())).sum()
     }
@@ -214,7 +214,7 @@ impl ReplicaStorage {
     }
 
     /// Returns the size of the journal since the last checkpoint, in bytes.
-    pub fn journal_bytes(&self) -> u64 {
+    pub(crate) fn journal_bytes(&self) -> u64 {
         self.files.journal.bytes()
     }
 

@@ -23,7 +23,7 @@ use epaxos_protocol::replica::{Options, StoredState};
 
 /// The files that contain a state.
 #[derive(Debug)]
-pub struct StateFiles {
+pub(crate) struct StateFiles {
     pub replica: ReplicaId,
     /// The size of the cluster until the state names its members.
     pub replicas: usize,
@@ -34,7 +34,7 @@ pub struct StateFiles {
 
 /// The latest complete state in the files.
 #[derive(Debug)]
-pub enum StateBase {
+pub(crate) enum StateBase {
     /// The state of a new replica.
     Empty,
     /// The valid checkpoint, and the number of its parts.
@@ -45,12 +45,12 @@ pub enum StateBase {
 
 impl StateFiles {
     /// Loads the state.
-    pub fn load(&self, options: &Options) -> Result<StoredState<Store>, StorageCause> {
+    pub(crate) fn load(&self, options: &Options) -> Result<StoredState<Store>, StorageCause> {
         self.rebuild(options, &|_| Ok(()))
     }
 
     /// Returns what the state says about the members, without the time and the memory to load it.
-    pub fn membership(&self) -> Result<Option<Arc<Membership>>, StorageCause> {
+    pub(crate) fn membership(&self) -> Result<Option<Arc<Membership>>, StorageCause> {
         let mut last = None;
         let mut note = |progress: Option<v1::LogProgress>| {
             last = progress.or(last.take());
@@ -88,7 +88,7 @@ impl StateFiles {
     /// Writes the state as a checkpoint, and returns the number of its parts. Of the values, only those
     /// written since the base or named by a transaction are in memory.
     /// Stops with an error if `is_cancelled` returns true.
-    pub fn write_checkpoint(
+    pub(crate) fn write_checkpoint(
         &self,
         target: &RecordFile,
         options: &Options,

@@ -8,7 +8,7 @@ use epaxos_protocol::command::{Operation, Outcome};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::{Envelope, MessageKind};
 
-pub fn components(trial: &mut Trial) -> Checked {
+pub(crate) fn components(trial: &mut Trial) -> Checked {
     // The situations with the fewest possible causes of a failure come first.
     let mut has_cycle = write_one_key(trial, 2)? | write_one_key(trial, 2)?;
     // Whoever also writes this key gets a high seq.
@@ -115,7 +115,7 @@ fn write_ring(trial: &mut Trial, leaders: usize) -> Checked<bool> {
 /// Each of three replicas asks its neighbour first, so only a read joins two writes into one component. A replica that
 /// skips the read may order them differently. Thrifty leaders fix the direction, and the tie-break decides which reader
 /// shows the mistake, so all are tried.
-pub fn cycles_through_a_read(trial: &mut Trial) -> Checked {
+pub(crate) fn cycles_through_a_read(trial: &mut Trial) -> Checked {
     for distance in [1, 2] {
         for reader in ReplicaId::all(3) {
             let key = trial.new_key();

@@ -25,7 +25,7 @@ enum Path {
 
 /// A write is answered, but its Commit is late at the reader. That also blocks the writer's replies, which a
 /// thrifty reader may need, so each peer is the writer in turn.
-pub fn reads(trial: &mut Trial) -> Checked {
+pub(crate) fn reads(trial: &mut Trial) -> Checked {
     use Path::{BetweenReads, Both, Delete, Indirect, LowerSlot, Put, SecondOfBatch};
     let mut is_reached = false;
     for path in [Put, Delete, SecondOfBatch, BetweenReads, Indirect, Both, LowerSlot] {
@@ -93,7 +93,7 @@ fn read_after_write(
 }
 
 /// One replica lacks the first Commit of a chain, in which each instance depends on the previous one.
-pub fn chains(trial: &mut Trial) -> Checked {
+pub(crate) fn chains(trial: &mut Trial) -> Checked {
     // A simple replica searches the whole chain again after each Commit.
     trial.patience *= 4;
     let key = trial.new_key();

@@ -9,7 +9,7 @@ impl<'a> EventFields<'a> {
     /// Returns the fields of a step. `payload` returns the payloads that its replica knows. The
     /// second result is false if a payload is missing: neither the step nor the replica contains
     /// it.
-    pub fn of_step(
+    pub(crate) fn of_step(
         step: &'a Step,
         payload: impl Fn(InstanceId) -> Option<&'a Payload>,
     ) -> (Self, bool) {

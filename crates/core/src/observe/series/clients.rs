@@ -35,12 +35,18 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    pub fn oldest(&self) -> Option<i128> {
+    pub(crate) fn oldest(&self) -> Option<i128> {
         self.by_age.first().map(|(arrival, _)| *arrival)
     }
 
     /// Adds a call that has arrived at this time of its replica. A retry keeps the first arrival.
-    pub fn arrive(&mut self, step: &Step, request: RequestId, time: Time, clock: &UserClock) {
+    pub(crate) fn arrive(
+        &mut self,
+        step: &Step,
+        request: RequestId,
+        time: Time,
+        clock: &UserClock,
+    ) {
         let age = clock.convert(step.now.since(time)).as_micros().cast_signed();
         let arrival = clock.elapsed().as_micros().cast_signed() - age;
         let call = (step.replica, request);
@@ -50,7 +56,12 @@ impl Clients {
     }
 
     /// Ends a call. Returns how long it has taken on the clock of its replica.
-    pub fn answer(&mut self, step: &Step, reply: &Reply, clock: &UserClock) -> Option<Duration> {
+    pub(crate) fn answer(
+        &mut self,
+        step: &Step,
+        reply: &Reply,
+        clock: &UserClock,
+    ) -> Option<Duration> {
         let call = (step.replica, reply.command.request.clone());
         let mut measured = reply.execute_latency.or(reply.commit_latency);
         if let Some((arrival, time)) = self.calls.remove(&call) {
@@ -63,7 +74,7 @@ impl Clients {
     }
 
     /// Forgets the clients of a replica, and returns their number.
-    pub fn lose(&mut self, at: ReplicaId, clock: &UserClock) -> u64 {
+    pub(crate) fn lose(&mut self, at: ReplicaId, clock: &UserClock) -> u64 {
         self.unseen.remove(at);
         self.by_age.retain(|(_, call)| call.0 != at);
         let lost = self.calls.extract_if(.., |call, _| call.0 == at).count();
@@ -74,7 +85,7 @@ impl Clients {
     }
 
     /// Replaces the clients of a replica whose steps were skipped.
-    pub fn show(&mut self, step: &Step, shown: &ShownState, clock: &UserClock) {
+    pub(crate) fn show(&mut self, step: &Step, shown: &ShownState, clock: &UserClock) {
         // The skipped steps may have had answers.
         self.quiet_since = None;
         self.lose(step.replica, clock);
@@ -89,7 +100,7 @@ impl Clients {
     }
 
     /// Returns the stall that goes on at a time. Slow motion alone makes none.
-    pub fn stall_until(&self, end: Duration, clock: &UserClock) -> Option<Range<Duration>> {
+    pub(crate) fn stall_until(&self, end: Duration, clock: &UserClock) -> Option<Range<Duration>> {
         let start = self.quiet_since?;
         (end.saturating_sub(start) > clock.pace().in_real_time(LONG_WAIT)).then_some(start..end)
     }

@@ -33,33 +33,33 @@ struct Stretch {
 }
 
 impl UserClock {
-    pub fn now(&self) -> Time {
+    pub(crate) fn now(&self) -> Time {
         self.now
     }
 
     /// Returns the user's time at the latest step.
-    pub fn elapsed(&self) -> Duration {
+    pub(crate) fn elapsed(&self) -> Duration {
         self.elapsed_at(self.now)
     }
 
-    pub fn watched(&self) -> Option<Duration> {
+    pub(crate) fn watched(&self) -> Option<Duration> {
         self.watched
     }
 
-    pub fn present(&self) -> Duration {
+    pub(crate) fn present(&self) -> Duration {
         self.watched.unwrap_or_else(|| self.elapsed())
     }
 
-    pub fn pace(&self) -> SlowMotion {
+    pub(crate) fn pace(&self) -> SlowMotion {
         self.last_stretch().pace
     }
 
-    pub fn wait(&mut self, time: Duration) {
+    pub(crate) fn wait(&mut self, time: Duration) {
         self.watched = Some(self.present().saturating_add(time));
     }
 
     /// Changes the speed from now on.
-    pub fn set_pace(&mut self, pace: SlowMotion) {
+    pub(crate) fn set_pace(&mut self, pace: SlowMotion) {
         if pace == self.pace() {
             return;
         }
@@ -70,7 +70,7 @@ impl UserClock {
     }
 
     /// Returns the time of a step. `None` if its clock is new, or another one was set ahead of it.
-    pub fn time_of(&self, step: &Step) -> Option<Time> {
+    pub(crate) fn time_of(&self, step: &Step) -> Option<Time> {
         let time = Time(step.now.0.wrapping_add(self.offsets[step.replica.index()]));
         match step.input {
             // A loss has only the time of its sender's last step.
@@ -80,16 +80,16 @@ impl UserClock {
     }
 
     /// Returns when the user's clock shows `elapsed`, if the speed stays.
-    pub fn time_at(&self, elapsed: Duration) -> Time {
+    pub(crate) fn time_at(&self, elapsed: Duration) -> Time {
         self.now + self.pace().on_clocks(elapsed.saturating_sub(self.elapsed()))
     }
 
-    pub fn advance_to(&mut self, time: Time) {
+    pub(crate) fn advance_to(&mut self, time: Time) {
         self.now = self.now.max(time);
     }
 
     /// Advances to a step, and corrects the present by it. Without a time, the step is at the present.
-    pub fn follow(&mut self, step: &Step, time: Option<Time>) {
+    pub(crate) fn follow(&mut self, step: &Step, time: Option<Time>) {
         match time {
             Some(time) => self.now = time,
             None if matches!(step.input, StepInput::Lose(_)) => return,
@@ -105,7 +105,7 @@ impl UserClock {
     }
 
     /// Converts a replica's measurement, which ends with the latest step, to the user's clock.
-    pub fn convert(&self, measured: Duration) -> Duration {
+    pub(crate) fn convert(&self, measured: Duration) -> Duration {
         let micros = u64::try_from(measured.as_micros()).unwrap_or(u64::MAX);
         let start = Time(self.now.0.saturating_sub(micros));
         self.elapsed_at(start + measured).saturating_sub(self.elapsed_at(start))

@@ -27,7 +27,7 @@ pub(super) struct Builder {
 
 impl Builder {
     /// Sets a round-trip time. Measurements from both ends differ a little, so it takes their mean.
-    pub fn add(&mut self, from: &str, to: &str, time: Duration) -> Result<(), String> {
+    pub(crate) fn add(&mut self, from: &str, to: &str, time: Duration) -> Result<(), String> {
         let link = LinkId { from: self.site(from)?, to: self.site(to)? };
         if time.is_zero() || self.given.contains(&link) {
             return Err(format!("{from}-{to} needs exactly one round-trip time, above zero"));
@@ -42,7 +42,7 @@ impl Builder {
     }
 
     /// Returns the replica at a site. A new site gets the next replica.
-    pub fn site(&mut self, name: &str) -> Result<ReplicaId, String> {
+    pub(crate) fn site(&mut self, name: &str) -> Result<ReplicaId, String> {
         let is_plain = name.starts_with(char::is_alphanumeric)
             && !name.ends_with('-')
             && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));

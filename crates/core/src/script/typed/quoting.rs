@@ -9,7 +9,7 @@ pub(super) struct Quoting {
 
 impl Quoting {
     /// Passes a character. Returns whether it stands outside all quoting.
-    pub fn is_bare(&mut self, character: char) -> bool {
+    pub(crate) fn is_bare(&mut self, character: char) -> bool {
         if std::mem::take(&mut self.is_escaped) {
             return false;
         }

@@ -97,7 +97,7 @@ impl SimulatedCluster {
 
     /// Adds a step of another implementation to the view. The simulated replicas do not change, so
     /// the cluster cannot continue from here.
-    pub fn show_inferred(&mut self, step: &Arc<Step>) {
+    pub(crate) fn show_inferred(&mut self, step: &Arc<Step>) {
         self.now = self.now.max(step.now);
         self.publish(ClusterEvent::Step(step.clone()));
         if let StepInput::Duplicate(envelope, copy) = &step.input {

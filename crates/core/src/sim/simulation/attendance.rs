@@ -29,7 +29,7 @@ pub(super) struct Attendance {
 }
 
 impl Attendance {
-    pub fn of(plan: &Plan) -> Self {
+    pub(crate) fn of(plan: &Plan) -> Self {
         let mut rng = Rng::with_seed(plan.seed ^ ATTENDANCE);
         let is_unattended = plan.unattended;
         let mode = if is_unattended {
@@ -55,12 +55,12 @@ impl Attendance {
         }
     }
 
-    pub fn happens(&mut self, chance: u8) -> bool {
+    pub(crate) fn happens(&mut self, chance: u8) -> bool {
         chance > 0 && self.rng.u8(..100) < chance
     }
 
     /// Returns whether the client of a new request leaves at once.
-    pub fn departs(&mut self) -> bool {
+    pub(crate) fn departs(&mut self) -> bool {
         self.happens(self.departures)
     }
 }

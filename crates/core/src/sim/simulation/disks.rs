@@ -35,7 +35,7 @@ pub(super) struct Disk {
 
 impl Disk {
     /// Returns an empty disk for the replica with these options.
-    pub fn new(options: Options) -> Self {
+    pub(crate) fn new(options: Options) -> Self {
         Self {
             stored: StoredState::new(options.id, options.quorums.replicas()),
             options,
@@ -47,36 +47,36 @@ impl Disk {
         }
     }
 
-    pub fn add_step(&mut self, step: Step) {
+    pub(crate) fn add_step(&mut self, step: Step) {
         self.steps.push_back((None, step));
     }
 
     /// Adds an entry with the changes of all steps so far.
-    pub fn write(&mut self, entry: JournalEntry) {
+    pub(crate) fn write(&mut self, entry: JournalEntry) {
         self.unstored.push_back(entry);
         self.entries += 1;
         self.cover_steps();
     }
 
     /// Records that the entries so far contain the changes of all steps.
-    pub fn cover_steps(&mut self) {
+    pub(crate) fn cover_steps(&mut self) {
         for (entry, _) in self.steps.iter_mut().rev().take_while(|(entry, _)| entry.is_none()) {
             *entry = Some(self.entries);
         }
     }
 
-    pub fn unstored(&self) -> usize {
+    pub(crate) fn unstored(&self) -> usize {
         self.unstored.len()
     }
 
     /// Stores and confirms the first `count` waiting entries.
-    pub fn store(&mut self, count: usize) -> Result<(), JournalError> {
+    pub(crate) fn store(&mut self, count: usize) -> Result<(), JournalError> {
         self.confirm(count);
         self.unstored.drain(..count).try_for_each(|entry| self.stored.apply(entry, &self.options))
     }
 
     /// Confirms the first `count` waiting entries. A correct disk also stores them.
-    pub fn confirm(&mut self, count: usize) {
+    pub(crate) fn confirm(&mut self, count: usize) {
         let confirmed = self.entries - (self.unstored.len() - count) as u64;
         if confirmed > self.confirmed {
             self.confirmed = confirmed;
@@ -86,14 +86,14 @@ impl Disk {
     }
 
     /// Takes the oldest step if its changes are confirmed.
-    pub fn take_confirmed(&mut self) -> Option<Step> {
+    pub(crate) fn take_confirmed(&mut self) -> Option<Step> {
         let is_confirmed = self.steps.front()?.0? <= self.confirmed;
         is_confirmed.then(|| self.steps.pop_front()).flatten().map(|(_, step)| step)
     }
 
     /// Takes a message out of its unconfirmed step, after the events that announce proposals. `None` if
     /// the step is confirmed.
-    pub fn take_message(&mut self, id: MessageId) -> Option<Vec<Effect>> {
+    pub(crate) fn take_message(&mut self, id: MessageId) -> Option<Vec<Effect>> {
         let is_it = |effect: &Effect| matches!(effect, Effect::Send(sent) if sent.id == id);
         let (_, step) = self.steps.iter_mut().find(|(_, step)| step.effects.iter().any(is_it))?;
         let is_taken = |effect: &mut Effect| {
@@ -103,7 +103,7 @@ impl Disk {
     }
 
     /// Returns an error if the journal does not rebuild the state of the replica.
-    pub fn compare(&self, host: &Restartable<Store>) -> Result<(), String> {
+    pub(crate) fn compare(&self, host: &Restartable<Store>) -> Result<(), String> {
         let (mut rebuilt, kept) = (self.stored.clone(), host.clone().take_journal_entry());
         for entry in self.unstored.iter().cloned().chain([kept]) {
             rebuilt.apply(entry, &self.options).map_err(|error| error.to_string())?;
@@ -119,7 +119,7 @@ impl Disk {
     }
 
     /// Loses all that is not stored. Returns the replica in the state that the disk contains.
-    pub fn crash(&mut self) -> Restartable<Store> {
+    pub(crate) fn crash(&mut self) -> Restartable<Store> {
         let Options { id, rules, .. } = self.options;
         let mut host = Restartable::stored(self.options.clone(), self.stored.clone());
         // Some wrong rules lose a part of the state.

@@ -11,23 +11,23 @@ use epaxos_protocol::message::Envelope;
 pub(super) struct Flights(VecDeque<Box<Envelope>>);
 
 impl Flights {
-    pub fn push(&mut self, envelope: Envelope) {
+    pub(crate) fn push(&mut self, envelope: Envelope) {
         self.0.push_back(Box::new(envelope));
     }
 
-    pub fn remove(&mut self, index: usize) -> Envelope {
+    pub(crate) fn remove(&mut self, index: usize) -> Envelope {
         *self.0.remove(index).expect("the message is in flight")
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.0.len()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Envelope> + Clone {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Envelope> + Clone {
         self.0.iter().map(|envelope| &**envelope)
     }
 }

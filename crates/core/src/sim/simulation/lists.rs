@@ -21,7 +21,7 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    pub fn new(founders: usize) -> Self {
+    pub(crate) fn new(founders: usize) -> Self {
         Self {
             lists: vec![(0, vec![Member::default(); founders])],
             states: BTreeMap::new(),

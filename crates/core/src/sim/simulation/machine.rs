@@ -59,7 +59,7 @@ pub(super) struct Habits {
 
 impl Habits {
     /// Each input is processed at once and alone, as in a script.
-    pub const SCRIPTED: Self = Self {
+    pub(crate) const SCRIPTED: Self = Self {
         promptness: 100,
         busy: 0,
         gate_changes: 0,
@@ -67,7 +67,7 @@ impl Habits {
         batch: BatchLimits::NONE,
     };
 
-    pub fn random(rng: &mut Rng) -> Self {
+    pub(crate) fn random(rng: &mut Rng) -> Self {
         let mut one_of = |values: [u8; 4]| values[rng.usize(..4)];
         let (commands, bytes) = (one_of([0, 2, 3, 200]).into(), one_of([4, 8, 200, 200]).into());
         Self {
@@ -103,7 +103,12 @@ pub(super) struct Machine {
 
 impl Machine {
     /// Returns the machine with which a replica begins.
-    pub fn planned(plan: &Plan, habits: Habits, attendance: &Attendance, id: ReplicaId) -> Self {
+    pub(crate) fn planned(
+        plan: &Plan,
+        habits: Habits,
+        attendance: &Attendance,
+        id: ReplicaId,
+    ) -> Self {
         let journaled = plan.disks != DiskModel::Immediate;
         let options = Options { journaled, ..plan.config.options.of_replica(id) };
         let host = Restartable::new(options);
@@ -129,14 +134,14 @@ impl Machine {
     }
 
     /// Leaves the replica unattended, also in its later processes.
-    pub fn leave_unattended(&mut self) {
+    pub(crate) fn leave_unattended(&mut self) {
         self.is_server = true;
         self.node.leave_unattended();
         self.unwatched.iter_mut().for_each(SimulatedNode::leave_unattended);
     }
 
     /// Replaces the process by one whose replica is down, with the state on the disk.
-    pub fn kill(&mut self, options: NodeOptions) {
+    pub(crate) fn kill(&mut self, options: NodeOptions) {
         let mut disk = self.disk.take().expect("the replica has a disk");
         let host = disk.crash();
         let mut new = Self::new(host, options, self.unwatched.is_some());
@@ -146,22 +151,22 @@ impl Machine {
         *self = Self { disk: Some(disk), ..new };
     }
 
-    pub fn host(&self) -> &Restartable<Store> {
+    pub(crate) fn host(&self) -> &Restartable<Store> {
         self.node.host()
     }
 
     /// Returns the oldest request whose client waits for an answer.
-    pub fn waiting(&self) -> Option<&OpenRequest> {
+    pub(crate) fn waiting(&self) -> Option<&OpenRequest> {
         self.open.iter().find(|request| !request.ticket.has_left)
     }
 
-    pub fn count_keys(&self) -> usize {
+    pub(crate) fn count_keys(&self) -> usize {
         self.host().replica().map_or(0, Replica::known_keys)
     }
 
     /// Records that the requests of these commands are proposed as one instance. An error says what the
     /// node should not have proposed.
-    pub fn mark_proposed(&mut self, commands: &[Command]) -> Result<(), String> {
+    pub(crate) fn mark_proposed(&mut self, commands: &[Command]) -> Result<(), String> {
         // The request that must be the next command.
         let mut bound = None;
         for command in commands {
@@ -183,7 +188,7 @@ impl Machine {
 
     /// Calls a method of the node and of its copy, and appends the node's actions. Returns `None` if the
     /// copy acts differently.
-    pub fn call<T>(
+    pub(crate) fn call<T>(
         &mut self,
         method: impl FnOnce(&mut SimulatedNode) -> T + Clone,
         actions: &mut Vec<Action<Ticket>>,
@@ -202,7 +207,7 @@ impl Machine {
     }
 
     /// Returns whether the copy, if there is one, has the same state.
-    pub fn equals_unwatched(&self) -> bool {
+    pub(crate) fn equals_unwatched(&self) -> bool {
         self.unwatched.iter().all(|copy| {
             let mut host = copy.host().clone();
             host.observe(true);

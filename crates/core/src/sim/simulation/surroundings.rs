@@ -114,7 +114,7 @@ impl Simulation<'_> {
         NodeOptions {
             first_message: self.sent[id.index()],
             first_request: self.tickets,
-            ..node_options(&self.plan, self.habits)
+            ..node_options(self.plan, self.habits)
         }
     }
 }

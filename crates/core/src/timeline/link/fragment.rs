@@ -9,7 +9,7 @@ pub(super) const BRACKETS: [(char, char); 4] = [('(', ')'), ('<', '>'), ('[', ']
 pub(super) struct Fragment(String);
 
 impl Fragment {
-    pub fn of(link: &str) -> Self {
+    pub(crate) fn of(link: &str) -> Self {
         // A mail breaks a long link into lines, and a reply quotes them.
         let joined: String = link.lines().map(|line| line.trim_start_matches(['>', ' '])).collect();
         let decoded = percent_decode_str(&joined).decode_utf8_lossy().replace("&amp;", "&");
@@ -22,16 +22,16 @@ impl Fragment {
         Self(text)
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.0.len()
     }
 
     /// Returns the first part, which may be a word without a value.
-    pub fn first(&self) -> &str {
+    pub(crate) fn first(&self) -> &str {
         self.parts().next().unwrap_or_default()
     }
 
-    pub fn value(&self, name: &str) -> Option<&str> {
+    pub(crate) fn value(&self, name: &str) -> Option<&str> {
         self.parts().find_map(|part| part.strip_prefix(name)?.strip_prefix('='))
     }
 

@@ -18,7 +18,7 @@ pub(in crate::timeline) struct Allowance {
 impl Allowance {
     /// Returns the allowance of a file or a token with so many characters. One layer of deflate cannot exceed
     /// its bytes. Real states have fewer than ten elements for each character.
-    pub fn of(length: usize) -> Self {
+    pub(crate) fn of(length: usize) -> Self {
         let scaled = |base: usize, factor| base.saturating_add(length.saturating_mul(factor));
         Self { bytes: scaled(32 << 20, 800), elements: scaled(500_000, 32), is_exceeded: false }
     }

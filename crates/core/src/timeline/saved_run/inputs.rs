@@ -31,7 +31,7 @@ enum SavedStep {
 }
 
 impl Inputs {
-    pub fn of(tree: &RunTree, branch: &Branch) -> Self {
+    pub(crate) fn of(tree: &RunTree, branch: &Branch) -> Self {
         let gates = branch.settings.iter().filter_map(|(at, settings)| {
             Some((*at, conditions::to_commands(settings.conditions.as_ref()?)))
         });
@@ -47,7 +47,7 @@ impl Inputs {
     }
 
     /// Adds the steps to a branch that has none of its own yet.
-    pub fn append_to(self, tree: &mut RunTree, id: BranchId) -> Result<(), String> {
+    pub(crate) fn append_to(self, tree: &mut RunTree, id: BranchId) -> Result<(), String> {
         let founders = tree.config().replicas();
         let mut allowance = Allowance::of(self.steps.iter().map(SavedStep::packed_len).sum());
         let set_gates = |tree: &mut RunTree| {

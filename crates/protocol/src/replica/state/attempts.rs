@@ -16,7 +16,7 @@ use crate::validity::{InvalidState, ensure};
 
 /// The attempts of a replica. Each has exactly one timer. A crash loses them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Attempts {
+pub(crate) struct Attempts {
     all: Rows<Attempt>,
     timers: BTreeSet<(Time, Timer)>,
     /// The attempts in the stages [`Stage::Validating`] and [`Stage::Waiting`].
@@ -34,7 +34,7 @@ struct Attempt {
 
 /// The stage of an attempt, with the replies so far.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Stage {
+pub(crate) enum Stage {
     /// Waits for replies to PreAccept.
     PreAccepting(PreAcceptTally),
     /// Waits for votes on the value in Accept.
@@ -54,25 +54,25 @@ pub enum Stage {
 }
 
 impl Attempts {
-    pub fn new(replicas: usize) -> Self {
+    pub(crate) fn new(replicas: usize) -> Self {
         Self { all: Rows::new(replicas), timers: BTreeSet::new(), validating: BTreeSet::new() }
     }
 
     /// Begins an attempt, or a stage of it. Its request is repeated at the time `due`.
-    pub fn begin(&mut self, id: InstanceId, ballot: Ballot, stage: Stage, due: Time) {
+    pub(crate) fn begin(&mut self, id: InstanceId, ballot: Ballot, stage: Stage, due: Time) {
         let timer = (due, Timer { instance: id, kind: TimerKind::Resend });
         self.insert(id, Attempt { ballot, stage, resends: 0, timer });
     }
 
     /// Moves an attempt to its next stage, in the same ballot. Returns the ballot.
-    pub fn enter(&mut self, id: InstanceId, stage: Stage, due: Time) -> Ballot {
+    pub(crate) fn enter(&mut self, id: InstanceId, stage: Stage, due: Time) -> Ballot {
         let ballot = self.all[id].ballot;
         self.begin(id, ballot, stage, due);
         ballot
     }
 
     /// Ends the attempt for an instance, if there is one.
-    pub fn end(&mut self, id: InstanceId) {
+    pub(crate) fn end(&mut self, id: InstanceId) {
         if let Some(attempt) = self.all.remove(id) {
             self.timers.remove(&attempt.timer);
             self.validating.remove(&id);
@@ -80,36 +80,39 @@ impl Attempts {
     }
 
     /// Returns the ballot of the attempt for an instance.
-    pub fn ballot(&self, id: InstanceId) -> Option<Ballot> {
+    pub(crate) fn ballot(&self, id: InstanceId) -> Option<Ballot> {
         self.all.get(id).map(|attempt| attempt.ballot)
     }
 
     /// Returns the stage of the attempt for an instance.
-    pub fn stage(&self, id: InstanceId) -> Option<&Stage> {
+    pub(crate) fn stage(&self, id: InstanceId) -> Option<&Stage> {
         self.all.get(id).map(|attempt| &attempt.stage)
     }
 
     /// Returns the ballot and the replies of an attempt that waits for replies to PreAccept.
-    pub fn tally(&mut self, id: InstanceId) -> Option<(Ballot, &mut PreAcceptTally)> {
+    pub(crate) fn tally(&mut self, id: InstanceId) -> Option<(Ballot, &mut PreAcceptTally)> {
         let Attempt { ballot, stage, .. } = self.all.get_mut(id)?;
         let Stage::PreAccepting(tally) = stage else { return None };
         Some((*ballot, tally))
     }
 
     /// Returns the voters of an attempt that waits for votes.
-    pub fn voters(&mut self, id: InstanceId) -> Option<&mut ReplicaSet> {
+    pub(crate) fn voters(&mut self, id: InstanceId) -> Option<&mut ReplicaSet> {
         let Stage::Accepting { voters, .. } = &mut self.all.get_mut(id)?.stage else { return None };
         Some(voters)
     }
 
     /// Returns the replies of an attempt that waits for replicas to join its ballot.
-    pub fn joined(&mut self, id: InstanceId) -> Option<&mut BTreeMap<ReplicaId, RecoverReply>> {
+    pub(crate) fn joined(
+        &mut self,
+        id: InstanceId,
+    ) -> Option<&mut BTreeMap<ReplicaId, RecoverReply>> {
         let Stage::Recovering(replies) = &mut self.all.get_mut(id)?.stage else { return None };
         Some(replies)
     }
 
     /// Returns the validation of an attempt that validates, or waits for its conflicts.
-    pub fn validation(&mut self, id: InstanceId) -> Option<&mut Validation> {
+    pub(crate) fn validation(&mut self, id: InstanceId) -> Option<&mut Validation> {
         match &mut self.all.get_mut(id)?.stage {
             Stage::Validating(validation) | Stage::Waiting(validation) => Some(validation),
             Stage::PreAccepting(_) | Stage::Accepting { .. } | Stage::Recovering(_) => None,
@@ -117,26 +120,26 @@ impl Attempts {
     }
 
     /// Returns the instances of all attempts.
-    pub fn instances(&self) -> Vec<InstanceId> {
+    pub(crate) fn instances(&self) -> Vec<InstanceId> {
         self.all.iter().map(|(id, _)| id).collect()
     }
 
     /// Returns the attempts that depend on the decisions of other instances.
-    pub fn validating(&self) -> &BTreeSet<InstanceId> {
+    pub(crate) fn validating(&self) -> &BTreeSet<InstanceId> {
         &self.validating
     }
 
     /// Whether a recovery has not found its value yet.
-    pub fn is_recovering(&self) -> bool {
+    pub(crate) fn is_recovering(&self) -> bool {
         self.all.iter().any(|(_, attempt)| attempt.stage.is_recovery())
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.all.len()
     }
 
     /// Returns the replicas that have not replied to the current request. `others` are all peers.
-    pub fn unanswered(&self, id: InstanceId, others: ReplicaSet) -> ReplicaSet {
+    pub(crate) fn unanswered(&self, id: InstanceId, others: ReplicaSet) -> ReplicaSet {
         match &self.all[id].stage {
             Stage::PreAccepting(tally) => tally.outstanding(),
             Stage::Accepting { asked, voters } => asked.without(*voters),
@@ -149,7 +152,7 @@ impl Attempts {
     }
 
     /// Extends the current request to all `others` that have not replied, and returns them.
-    pub fn ask_all(&mut self, id: InstanceId, others: ReplicaSet) -> ReplicaSet {
+    pub(crate) fn ask_all(&mut self, id: InstanceId, others: ReplicaSet) -> ReplicaSet {
         match &mut self.attempt(id).stage {
             Stage::PreAccepting(tally) => {
                 others.without(tally.voters()).iter().for_each(|peer| tally.ask(peer));
@@ -163,31 +166,31 @@ impl Attempts {
     }
 
     /// Returns the timer that is due first.
-    pub fn next_timer(&self) -> Option<(Time, Timer)> {
+    pub(crate) fn next_timer(&self) -> Option<(Time, Timer)> {
         self.timers.first().copied()
     }
 
     /// Waits for a fast quorum until `due`. A later call does not extend the wait.
-    pub fn await_fast_quorum(&mut self, id: InstanceId, due: Time) {
+    pub(crate) fn await_fast_quorum(&mut self, id: InstanceId, due: Time) {
         if self.all[id].timer.1.kind != TimerKind::FastPath {
             self.set_timer(id, due, TimerKind::FastPath);
         }
     }
 
     /// Counts a repetition of the current request, and returns the count.
-    pub fn count_resend(&mut self, id: InstanceId) -> u32 {
+    pub(crate) fn count_resend(&mut self, id: InstanceId) -> u32 {
         let attempt = self.attempt(id);
         attempt.resends += 1;
         attempt.resends
     }
 
     /// Sets the time of the next repetition.
-    pub fn resend_at(&mut self, id: InstanceId, due: Time) {
+    pub(crate) fn resend_at(&mut self, id: InstanceId, due: Time) {
         self.set_timer(id, due, TimerKind::Resend);
     }
 
     /// Checks that each attempt matches its instance in the log, and has its timer.
-    pub fn check(&self, durable: &Durable) -> Result<(), InvalidState> {
+    pub(crate) fn check(&self, durable: &Durable) -> Result<(), InvalidState> {
         for (id, Attempt { ballot, stage, timer, .. }) in self.all.iter() {
             let instance = durable.instances.get(id).expect("the attempt recorded it");
             let expected = match stage {
@@ -208,7 +211,7 @@ impl Attempts {
         Ok(())
     }
 
-    pub fn images(&self) -> Vec<AttemptImage> {
+    pub(crate) fn images(&self) -> Vec<AttemptImage> {
         let images = self.all.iter().map(|(instance, attempt)| {
             let Attempt { ballot: _, stage, resends, timer: (due, timer) } = attempt.clone();
             AttemptImage { instance, stage: stage.into(), resends, due, timer: timer.kind }
@@ -217,7 +220,7 @@ impl Attempts {
     }
 
     /// Adds the attempts with these images, in the ballots that the replica has joined.
-    pub fn restore(&mut self, images: Vec<AttemptImage>, durable: &Durable) {
+    pub(crate) fn restore(&mut self, images: Vec<AttemptImage>, durable: &Durable) {
         for AttemptImage { instance, stage, resends, due, timer } in images {
             let ballot = durable.instances[instance].ballot;
             let timer = (due, Timer { instance, kind: timer });
@@ -252,7 +255,7 @@ impl Attempts {
 
 impl Stage {
     /// Whether the attempt is a recovery that has not found its value yet.
-    pub fn is_recovery(&self) -> bool {
+    pub(crate) fn is_recovery(&self) -> bool {
         matches!(self, Self::Recovering(_)) || self.is_validation()
     }
 

@@ -17,7 +17,7 @@ use crate::validity::{InvalidState, ensure};
 
 /// Finds every recorded instance by its keys, until the replica forgets them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Conflicts {
+pub(crate) struct Conflicts {
     /// Assigns a number to each key. The index and the execution graph use these numbers.
     keys: Keys,
     index: ConflictIndex,
@@ -30,7 +30,7 @@ pub struct Conflicts {
 }
 
 impl Conflicts {
-    pub fn new(options: &Options) -> Self {
+    pub(crate) fn new(options: &Options) -> Self {
         let replicas = options.quorums.replicas();
         Self {
             keys: Keys::default(),
@@ -43,7 +43,7 @@ impl Conflicts {
 
     /// Returns the attributes that the known instances give to a new one. The caller must
     /// [record](Self::record) the instance in the same step.
-    pub fn attributes(
+    pub(crate) fn attributes(
         &mut self,
         id: InstanceId,
         payload: &Payload,
@@ -62,13 +62,18 @@ impl Conflicts {
     }
 
     /// Returns whether an instance that has just received its [attributes](Self::attributes) has a scan.
-    pub fn has_scan(&self, id: InstanceId) -> bool {
+    pub(crate) fn has_scan(&self, id: InstanceId) -> bool {
         matches!(self.undecided.get(id), Some(KeyAccesses::Scan(_)))
     }
 
     /// Records an instance after a change. `before` is its payload before the change, if it had
     /// one, and its `seq`.
-    pub fn record(&mut self, id: InstanceId, instance: &Instance, before: Option<(Payload, u64)>) {
+    pub(crate) fn record(
+        &mut self,
+        id: InstanceId,
+        instance: &Instance,
+        before: Option<(Payload, u64)>,
+    ) {
         let payload = instance.payload.as_ref().expect("every change sets the payload");
         let seq = instance.attributes.seq;
         let accesses = self.undecided.get_or_insert_with(id, || {
@@ -90,25 +95,25 @@ impl Conflicts {
     }
 
     /// Returns the keys of a recorded instance that is decided, for its execution.
-    pub fn take_decided(&mut self, id: InstanceId) -> KeyAccesses {
+    pub(crate) fn take_decided(&mut self, id: InstanceId) -> KeyAccesses {
         self.undecided.remove(id).expect("the decision is recorded first")
     }
 
     /// Records a proposal that becomes the payload of its instance for a validation.
-    pub fn record_validated(&mut self, id: InstanceId, proposal: &Proposal) {
+    pub(crate) fn record_validated(&mut self, id: InstanceId, proposal: &Proposal) {
         let accesses = self.index_proposal(id, proposal);
         self.undecided.insert(id, accesses);
     }
 
     /// Lets the index find an instance by the keys of its leader's proposal, and returns these.
-    pub fn index_proposal(&mut self, id: InstanceId, proposal: &Proposal) -> KeyAccesses {
+    pub(crate) fn index_proposal(&mut self, id: InstanceId, proposal: &Proposal) -> KeyAccesses {
         let accesses = self.keys.declared_accesses(&proposal.payload, self.rules.declares_branch);
         self.index.record(id, accesses.as_slice(), proposal.attributes.seq);
         accesses
     }
 
     /// Returns prefixes that contain every known instance that interferes with a payload.
-    pub fn interfering(&self, payload: &Payload) -> Dependencies {
+    pub(crate) fn interfering(&self, payload: &Payload) -> Dependencies {
         if payload.has_scan() {
             return Dependencies::from_prefixes(|_| u64::MAX, self.undecided.rows());
         }
@@ -120,23 +125,23 @@ impl Conflicts {
     }
 
     /// Returns whether an access interferes with a known instance that is not in `old`. Scans do not count.
-    pub fn interferes_beyond(&self, key: &Key, write: bool, old: &Dependencies) -> bool {
+    pub(crate) fn interferes_beyond(&self, key: &Key, write: bool, old: &Dependencies) -> bool {
         self.keys.get(key).is_some_and(|key| self.index.has_beyond(KeyAccess { key, write }, old))
     }
 
     /// Prepares the lookups of these keys.
-    pub fn prefetch(&self, keys: &[&Key]) {
+    pub(crate) fn prefetch(&self, keys: &[&Key]) {
         self.keys.prefetch_ids(keys, |key| self.index.prefetch_writes(key));
     }
 
     /// Returns the number of known keys.
-    pub fn key_count(&self) -> usize {
+    pub(crate) fn key_count(&self) -> usize {
         self.keys.len()
     }
 
     /// Forgets the keys that only `truncated` instances access, if there may be many such keys, and
     /// returns them. Checking this for each truncated command would cost a lookup of its key.
-    pub fn forget_keys(&mut self, truncated: &Dependencies, options: &Options) -> &[KeyId] {
+    pub(crate) fn forget_keys(&mut self, truncated: &Dependencies, options: &Options) -> &[KeyId] {
         if !self.keys.has_grown(options.thresholds[Threshold::KeyGrowth], options.retention.retain)
         {
             return &[];
@@ -145,7 +150,7 @@ impl Conflicts {
     }
 
     /// Checks that a new command would find an instance of the log.
-    pub fn check(&self, id: InstanceId, instance: &Instance) -> Result<(), InvalidState> {
+    pub(crate) fn check(&self, id: InstanceId, instance: &Instance) -> Result<(), InvalidState> {
         let is_decided = instance.phase.is_committed();
         // Only an undecided no-op interferes with every command.
         if instance.payload == Some(Payload::Noop) {
@@ -168,7 +173,7 @@ impl Conflicts {
         Ok(())
     }
 
-    pub fn image(&self) -> KeysImage {
+    pub(crate) fn image(&self) -> KeysImage {
         let known = self.keys.sorted().map(|(key, id)| KeyImage {
             key: key.clone(),
             number: id.index(),
@@ -180,7 +185,7 @@ impl Conflicts {
     }
 
     /// Gives the keys the numbers that they have in an image. No instance may be recorded yet.
-    pub fn restore_keys(&mut self, image: &KeysImage) -> Result<(), InvalidState> {
+    pub(crate) fn restore_keys(&mut self, image: &KeysImage) -> Result<(), InvalidState> {
         let numbers = image.known.iter().map(|known| (known.key.clone(), known.number));
         let keys = Keys::numbered(numbers, &image.free, image.left);
         self.keys = keys.ok_or(InvalidState("the numbers of the keys have gaps".into()))?;
@@ -188,7 +193,7 @@ impl Conflicts {
     }
 
     /// Replaces the index by that of an image, which also contains truncated instances.
-    pub fn restore_index(&mut self, image: &KeysImage) {
+    pub(crate) fn restore_index(&mut self, image: &KeysImage) {
         self.index = ConflictIndex::new(self.undecided.rows());
         for KeyImage { number, writes, reads, .. } in &image.known {
             for (write, accesses) in [(true, writes), (false, reads)] {

@@ -12,7 +12,7 @@ use crate::time::Time;
 
 /// The requests for progress and for missed decisions. Each row has at most one request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Fetches {
+pub(crate) struct Fetches {
     rows: BTreeMap<ReplicaId, Fetching>,
     /// The replicas that have not answered a request for their progress.
     progress_requested: ReplicaSet,
@@ -40,24 +40,24 @@ struct Fetching {
 impl Fetches {
     /// Records a request for the progress of replicas whose messages may be lost. Earlier requests
     /// for decisions may be lost as well.
-    pub fn request_progress(&mut self, peers: ReplicaSet) {
+    pub(crate) fn request_progress(&mut self, peers: ReplicaSet) {
         self.rows.clear();
         self.progress_requested = peers.iter().chain(self.progress_requested.iter()).collect();
     }
 
     /// Records a progress report. Returns whether it answers a request.
-    pub fn record_progress(&mut self, from: ReplicaId) -> bool {
+    pub(crate) fn record_progress(&mut self, from: ReplicaId) -> bool {
         self.progress_requested.remove(from)
     }
 
     /// Forgets the requests to a replica that will not answer them.
-    pub fn cancel(&mut self, from: ReplicaId) {
+    pub(crate) fn cancel(&mut self, from: ReplicaId) {
         self.rows.retain(|_, fetching| fetching.from != from);
     }
 
     /// Records a Commit from a congested leader. If its queue delivers the decisions about as fast as the replica
     /// that was asked for them, the two probably share a bottleneck. The row is then left to its leader for a while.
-    pub fn record_queued(&mut self, now: Time, commit: &Commit, options: &Options) {
+    pub(crate) fn record_queued(&mut self, now: Time, commit: &Commit, options: &Options) {
         let InstanceId { replica: row, slot } = commit.instance;
         let open = self.rows.get_mut(&row).filter(|open| open.from != row && slot < open.asked);
         let Some(open) = open else { return };
@@ -71,24 +71,24 @@ impl Fetches {
     }
 
     /// Whether the decisions of a row are on their way, as replies or in the queue of its leader.
-    pub fn is_expected(&self, now: Time, row: ReplicaId) -> bool {
+    pub(crate) fn is_expected(&self, now: Time, row: ReplicaId) -> bool {
         self.is_open(row) || self.left_to_leader.get(&row).is_some_and(|end| now < *end)
     }
 
     /// Whether a row has a request.
-    pub fn is_open(&self, row: ReplicaId) -> bool {
+    pub(crate) fn is_open(&self, row: ReplicaId) -> bool {
         self.rows.contains_key(&row)
     }
 
     /// Whether the committed prefix of a row with a request has grown since the last check.
-    pub fn check_arriving(&mut self, row: ReplicaId, committed: u64) -> bool {
+    pub(crate) fn check_arriving(&mut self, row: ReplicaId, committed: u64) -> bool {
         let arriving = self.rows.get_mut(&row).filter(|fetching| fetching.committed < committed);
         arriving.map(|fetching| fetching.committed = committed).is_some()
     }
 
     /// Returns the request to `from` for the first part of the decisions from `first` up to the slot
     /// `end`. It replaces an earlier one.
-    pub fn open(
+    pub(crate) fn open(
         &mut self,
         from: ReplicaId,
         first: InstanceId,
@@ -105,7 +105,7 @@ impl Fetches {
     /// Records a decision of `bytes` bytes, after which its row is committed up to `committed`. Closes
     /// the request if all its decisions have arrived, or enough bytes for the sender to have stopped.
     /// Then returns the sender, and the end of all missed slots.
-    pub fn record_decision(
+    pub(crate) fn record_decision(
         &mut self,
         id: InstanceId,
         bytes: u64,
@@ -123,14 +123,14 @@ impl Fetches {
         self.rows.remove(&id.replica).map(|fetching| (fetching.from, fetching.end))
     }
 
-    pub fn store_in(&self, image: &mut RunningImage) {
+    pub(crate) fn store_in(&self, image: &mut RunningImage) {
         for (row, Fetching { from, asked, end, committed, bytes, .. }) in self.rows.clone() {
             image.fetches.insert(row, FetchImage { from, asked, end, committed, bytes });
         }
         image.progress_requested = self.progress_requested;
     }
 
-    pub fn restore(&mut self, image: &RunningImage) {
+    pub(crate) fn restore(&mut self, image: &RunningImage) {
         for (row, FetchImage { from, asked, end, committed, bytes }) in image.fetches.clone() {
             self.rows.insert(row, Fetching { from, asked, end, committed, bytes, queued: 0 });
         }

@@ -12,7 +12,7 @@ use crate::validity::{InvalidState, ensure};
 /// The state of `replica/holding.rs`. Every held command waits behind a counted instance, or for the next
 /// epoch. A crash loses them, together with the connections of the clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Held {
+pub(crate) struct Held {
     /// The own instances that count against the limit until their execution, by slot.
     counted: BTreeMap<u64, CountedImage>,
     /// How much these instances count for each key.
@@ -26,7 +26,7 @@ pub struct Held {
 
 impl Held {
     /// Returns why these commands must wait, if they must.
-    pub fn cause(&self, now: Time, commands: &[Command], limit: u64) -> Option<HeldFor> {
+    pub(crate) fn cause(&self, now: Time, commands: &[Command], limit: u64) -> Option<HeldFor> {
         if self.counted.is_empty() {
             return None;
         }
@@ -39,7 +39,7 @@ impl Held {
     }
 
     /// Returns the slots of the instances behind which commands wait for this cause.
-    pub fn behind(&self, cause: &HeldFor) -> impl Iterator<Item = u64> {
+    pub(crate) fn behind(&self, cause: &HeldFor) -> impl Iterator<Item = u64> {
         let counted = self.counted.iter().filter(move |(_, it)| match cause {
             HeldFor::Key(key) => it.keys.binary_search(key).is_ok(),
             HeldFor::Batches => it.overdue.is_some(),
@@ -48,11 +48,11 @@ impl Held {
         counted.map(|(slot, _)| *slot)
     }
 
-    pub fn groups(&self) -> impl Iterator<Item = (&HeldFor, &Vec<Command>)> {
+    pub(crate) fn groups(&self) -> impl Iterator<Item = (&HeldFor, &Vec<Command>)> {
         self.queues.iter().flat_map(|(cause, it)| it.groups.iter().map(move |it| (cause, it)))
     }
 
-    pub fn hold(&mut self, cause: HeldFor, commands: Vec<Command>) {
+    pub(crate) fn hold(&mut self, cause: HeldFor, commands: Vec<Command>) {
         self.bytes += size(&commands);
         let behind = self.counted.last_key_value().map_or(0, |(slot, _)| *slot);
         let new = || HeldImage { behind, groups: Vec::new() };
@@ -61,7 +61,7 @@ impl Held {
 
     /// Takes the commands that wait for a cause, unless it still holds. Later instances do not keep them
     /// waiting: batches that were held for other keys could take turns for ever.
-    pub fn release(&mut self, now: Time, cause: &HeldFor, limit: u64) -> Vec<Vec<Command>> {
+    pub(crate) fn release(&mut self, now: Time, cause: &HeldFor, limit: u64) -> Vec<Vec<Command>> {
         let first = self.behind(cause).next();
         let is_behind =
             self.queues.get(cause).zip(first).is_some_and(|(it, first)| first <= it.behind);
@@ -74,17 +74,17 @@ impl Held {
     }
 
     /// Returns the number of groups that wait for the next epoch.
-    pub fn deferred(&self) -> usize {
+    pub(crate) fn deferred(&self) -> usize {
         self.queues.get(&HeldFor::Change).map_or(0, |it| it.groups.len())
     }
 
     /// Returns the approximate memory for the held commands.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
 
     /// Counts an instance that is in a conflict. A batch is `overdue` at that time.
-    pub fn count_conflict(&mut self, slot: u64, payload: &Payload, overdue: Time) {
+    pub(crate) fn count_conflict(&mut self, slot: u64, payload: &Payload, overdue: Time) {
         match self.counted.get_mut(&slot) {
             Some(counted) => counted.has_conflict = true,
             None => self.insert(slot, CountedImage::of(payload, true, overdue), 0),
@@ -92,7 +92,14 @@ impl Held {
     }
 
     /// Lets a released instance reach the limit of its cause alone.
-    pub fn fill(&mut self, slot: u64, payload: &Payload, cause: &HeldFor, limit: u64, now: Time) {
+    pub(crate) fn fill(
+        &mut self,
+        slot: u64,
+        payload: &Payload,
+        cause: &HeldFor,
+        limit: u64,
+        now: Time,
+    ) {
         let counted = self.remove(slot, limit);
         let mut counted = counted.unwrap_or_else(|| CountedImage::of(payload, false, now));
         match cause {
@@ -107,7 +114,7 @@ impl Held {
 
     /// Stops counting an instance. Adds the causes for which commands wait behind it to `freed`, each with
     /// whether there was a conflict.
-    pub fn uncount(&mut self, slot: u64, limit: u64, freed: &mut BTreeMap<HeldFor, bool>) {
+    pub(crate) fn uncount(&mut self, slot: u64, limit: u64, freed: &mut BTreeMap<HeldFor, bool>) {
         let Some(counted) = self.remove(slot, limit) else { return };
         let batches = counted.overdue.map(|_| HeldFor::Batches);
         for cause in counted.keys.into_iter().map(HeldFor::Key).chain(batches) {
@@ -118,7 +125,7 @@ impl Held {
     }
 
     /// Checks that no command waits for ever. `is_open` says whether an own slot is not executed.
-    pub fn check(&self, is_open: impl Fn(u64) -> bool) -> Result<(), InvalidState> {
+    pub(crate) fn check(&self, is_open: impl Fn(u64) -> bool) -> Result<(), InvalidState> {
         ensure!(self.counted.keys().all(|slot| is_open(*slot)), "an executed instance counts");
         let has_cause =
             |cause: &HeldFor| *cause == HeldFor::Change || self.behind(cause).next().is_some();
@@ -126,12 +133,12 @@ impl Held {
         Ok(())
     }
 
-    pub fn store_in(&self, image: &mut RunningImage) {
+    pub(crate) fn store_in(&self, image: &mut RunningImage) {
         image.counted.clone_from(&self.counted);
         image.held = self.queues.clone().into_iter().collect();
     }
 
-    pub fn restore(&mut self, image: &RunningImage, limit: u64) {
+    pub(crate) fn restore(&mut self, image: &RunningImage, limit: u64) {
         for (slot, counted) in &image.counted {
             self.insert(*slot, counted.clone(), limit);
         }
@@ -140,12 +147,12 @@ impl Held {
     }
 
     /// Returns how much the own instances in a conflict count for a key.
-    pub fn count(&self, key: &Key) -> u64 {
+    pub(crate) fn count(&self, key: &Key) -> u64 {
         self.counts.get(key).copied().unwrap_or_default()
     }
 
     /// Returns whether an instance with several keys has counted for too long.
-    pub fn has_overdue_batch(&self, now: Time) -> bool {
+    pub(crate) fn has_overdue_batch(&self, now: Time) -> bool {
         self.batches.first().is_some_and(|(overdue, _)| *overdue <= now)
     }
 

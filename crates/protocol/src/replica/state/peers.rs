@@ -17,7 +17,7 @@ use crate::time::Time;
 
 /// The other replicas, as this one sees them. A crash loses this.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Peers {
+pub(crate) struct Peers {
     /// The replicas that did not reply in time; see `replica/silent.rs`.
     silent: BTreeMap<ReplicaId, Silence>,
     /// Those among them that the host cannot reach; see `replica/unreachable.rs`.
@@ -48,7 +48,7 @@ impl Peers {
     /// due for a retry, `lagging` replicas, whose replies this replica ignores. Replicas in `answered`
     /// have replied to an earlier request about the instance and count as responsive, unless they are
     /// unreachable.
-    pub fn choose(
+    pub(crate) fn choose(
         &mut self,
         now: Time,
         quorum: usize,
@@ -72,7 +72,7 @@ impl Peers {
 
     /// Returns the receivers of the first PreAccept of a slot: the `chosen` ones, and those whose
     /// distance is due for a probe. Times the requests.
-    pub fn pre_accept(
+    pub(crate) fn pre_accept(
         &mut self,
         now: Time,
         slot: u64,
@@ -95,12 +95,12 @@ impl Peers {
     }
 
     /// Records a reply to the PreAccept of a slot.
-    pub fn record_pre_accept_reply(&mut self, now: Time, from: ReplicaId, slot: u64) {
+    pub(crate) fn record_pre_accept_reply(&mut self, now: Time, from: ReplicaId, slot: u64) {
         self.round_trips.record_reply(now, from, slot);
     }
 
     /// Returns the timeouts at the present distances.
-    pub fn timeouts(&self, options: &Options) -> Timeouts {
+    pub(crate) fn timeouts(&self, options: &Options) -> Timeouts {
         if options.measures_round_trips() {
             options.timeouts.for_round_trip(self.round_trips.longest())
         } else {
@@ -109,37 +109,37 @@ impl Peers {
     }
 
     /// Returns the replicas that did not reply in time.
-    pub fn silent(&self) -> ReplicaSet {
+    pub(crate) fn silent(&self) -> ReplicaSet {
         self.silent.keys().copied().collect()
     }
 
     /// Marks a replica silent. Returns `false` if it already is.
-    pub fn mark_silent(&mut self, now: Time, peer: ReplicaId) -> bool {
+    pub(crate) fn mark_silent(&mut self, now: Time, peer: ReplicaId) -> bool {
         let Entry::Vacant(entry) = self.silent.entry(peer) else { return false };
         entry.insert(Silence { asked: now, deadline: now });
         true
     }
 
     /// Ends the silence of a replica, unless it is unreachable.
-    pub fn mark_responsive(&mut self, peer: ReplicaId) {
+    pub(crate) fn mark_responsive(&mut self, peer: ReplicaId) {
         if !self.unreachable.contains(peer) {
             self.silent.remove(&peer);
         }
     }
 
-    pub fn unreachable(&self) -> ReplicaSet {
+    pub(crate) fn unreachable(&self) -> ReplicaSet {
         self.unreachable
     }
 
     /// Replaces the unreachable replicas, and returns the earlier ones. These stay silent until they reply.
-    pub fn set_unreachable(&mut self, now: Time, peers: ReplicaSet) -> ReplicaSet {
+    pub(crate) fn set_unreachable(&mut self, now: Time, peers: ReplicaSet) -> ReplicaSet {
         peers.iter().for_each(|peer| _ = self.mark_silent(now, peer));
         std::mem::replace(&mut self.unreachable, peers)
     }
 
     /// Allows silent replicas a short time to reply to a repeated request. A later reply may be a
     /// late one to the first request.
-    pub fn extend_deadlines(&mut self, now: Time, options: &Options) {
+    pub(crate) fn extend_deadlines(&mut self, now: Time, options: &Options) {
         let soon = now + self.timeouts(options).fast_path;
         for silence in self.silent.values_mut() {
             silence.deadline = silence.deadline.max(soon);
@@ -148,7 +148,7 @@ impl Peers {
 
     /// Ends the silence of a replica if its message is a reply in time, and returns whether it did. A
     /// Commit does not count, although it may be a reply: replicas also send Commits without a request.
-    pub fn end_silence(&mut self, now: Time, from: ReplicaId, kind: MessageKind) -> bool {
+    pub(crate) fn end_silence(&mut self, now: Time, from: ReplicaId, kind: MessageKind) -> bool {
         let is_reply = matches!(
             kind,
             MessageKind::PreAcceptReply
@@ -165,13 +165,13 @@ impl Peers {
     }
 
     /// Records that a message from a replica has arrived.
-    pub fn record_received(&mut self, now: Time, from: ReplicaId, options: &Options) {
+    pub(crate) fn record_received(&mut self, now: Time, from: ReplicaId, options: &Options) {
         self.last_received.resize(options.quorums.replicas(), Time::default());
         self.last_received[from.index()] = now;
     }
 
     /// Whether a [recorded](Self::record_received) message shows that a replica is up.
-    pub fn is_up(&self, now: Time, peer: ReplicaId, options: &Options) -> bool {
+    pub(crate) fn is_up(&self, now: Time, peer: ReplicaId, options: &Options) -> bool {
         let received = self.last_received(peer);
         received != Time::default()
             && now.since(received) <= options.timeouts.resend_max
@@ -179,12 +179,12 @@ impl Peers {
     }
 
     /// Returns what outlasts the installation of a snapshot: the silent replicas.
-    pub fn after_snapshot(&self) -> Self {
+    pub(crate) fn after_snapshot(&self) -> Self {
         Self { silent: self.silent.clone(), unreachable: self.unreachable, ..Self::default() }
     }
 
     /// Returns the image of a peer, without its truncated prefixes.
-    pub fn image(&self, peer: ReplicaId) -> PeerImage {
+    pub(crate) fn image(&self, peer: ReplicaId) -> PeerImage {
         PeerImage {
             last_received: self.last_received(peer),
             silent: self.silent.get(&peer).map(|silence| (silence.asked, silence.deadline)),
@@ -194,7 +194,7 @@ impl Peers {
         }
     }
 
-    pub fn from_images(images: &[PeerImage]) -> Self {
+    pub(crate) fn from_images(images: &[PeerImage]) -> Self {
         let silence = |(asked, deadline)| Silence { asked, deadline };
         let peers = ReplicaId::all(images.len()).zip(images);
         Self {

@@ -15,7 +15,7 @@ use crate::validity::{InvalidState, ensure};
 /// The undecided instances that a replica recovers unless another one decides them in time. Each has
 /// at most one timer. A crash loses them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Recoveries {
+pub(crate) struct Recoveries {
     scheduled: Rows<Schedule>,
     timers: BTreeSet<(Time, Timer)>,
     /// Until when recoveries begin sooner; see [`Recoveries::hurry`].
@@ -36,7 +36,7 @@ struct Schedule {
 }
 
 impl Recoveries {
-    pub fn new(replicas: usize) -> Self {
+    pub(crate) fn new(replicas: usize) -> Self {
         Self {
             scheduled: Rows::new(replicas),
             timers: BTreeSet::new(),
@@ -46,7 +46,13 @@ impl Recoveries {
     }
 
     /// Sets the timer of an instance, unless it is set or `timeouts` disable recovery.
-    pub fn schedule(&mut self, now: Time, id: InstanceId, timeouts: Timeouts, options: &Options) {
+    pub(crate) fn schedule(
+        &mut self,
+        now: Time,
+        id: InstanceId,
+        timeouts: Timeouts,
+        options: &Options,
+    ) {
         let Some(mut base) = timeouts.recover else { return };
         if now < self.hurries_until {
             base = base.min(timeouts.recover_min());
@@ -66,7 +72,7 @@ impl Recoveries {
     }
 
     /// Moves the timer of an instance forward to `due`, if it is set and later. Returns whether it did.
-    pub fn begin_by(&mut self, due: Time, id: InstanceId) -> bool {
+    pub(crate) fn begin_by(&mut self, due: Time, id: InstanceId) -> bool {
         let later = self.scheduled.get_mut(id).and_then(|schedule| schedule.due.as_mut());
         let Some(later) = later.filter(|later| **later > due) else { return false };
         self.timers.remove(&timer(std::mem::replace(later, due), id));
@@ -76,7 +82,7 @@ impl Recoveries {
 
     /// Lets a due timer fire again soon. Unlike a further try, this makes no later delay longer. Returns `false`
     /// if the timer has been postponed for too long: the owner of the ballot may have given the instance up.
-    pub fn postpone(&mut self, now: Time, id: InstanceId, timeouts: Timeouts) -> bool {
+    pub(crate) fn postpone(&mut self, now: Time, id: InstanceId, timeouts: Timeouts) -> bool {
         self.stop(id);
         let schedule = self.scheduled.get_or_insert_with(id, Schedule::default);
         if now.since(*schedule.postponed.get_or_insert(now)) >= timeouts.congestion_max() {
@@ -89,17 +95,17 @@ impl Recoveries {
     }
 
     /// Returns the instances whose timer is set.
-    pub fn instances(&self) -> Vec<InstanceId> {
+    pub(crate) fn instances(&self) -> Vec<InstanceId> {
         self.timers.iter().map(|(_, timer)| timer.instance).collect()
     }
 
     /// Returns how often the timer of an instance was set.
-    pub fn tries(&self, id: InstanceId) -> u32 {
+    pub(crate) fn tries(&self, id: InstanceId) -> u32 {
         self.scheduled.get(id).map_or(0, |schedule| schedule.tries)
     }
 
     /// Removes the timer of an instance. Returns how often it was set.
-    pub fn stop(&mut self, id: InstanceId) -> u32 {
+    pub(crate) fn stop(&mut self, id: InstanceId) -> u32 {
         let Some(schedule) = self.scheduled.get_mut(id) else { return 0 };
         if let Some(due) = schedule.due.take() {
             self.timers.remove(&timer(due, id));
@@ -108,14 +114,14 @@ impl Recoveries {
     }
 
     /// Forgets an instance that is decided.
-    pub fn forget(&mut self, id: InstanceId) {
+    pub(crate) fn forget(&mut self, id: InstanceId) {
         self.stop(id);
         self.scheduled.remove(id);
         self.waiting.remove(&id);
     }
 
     /// Cancels the recoveries of all instances.
-    pub fn cancel_all(&mut self) {
+    pub(crate) fn cancel_all(&mut self) {
         self.scheduled.clear();
         self.timers.clear();
     }
@@ -123,48 +129,48 @@ impl Recoveries {
     /// Gives leaders only the shortest permitted delay for some time. A restart of this replica may be
     /// one of the whole cluster. The leaders of undecided instances may then be down, and clients have
     /// already waited.
-    pub fn hurry(&mut self, now: Time, options: &Options) {
+    pub(crate) fn hurry(&mut self, now: Time, options: &Options) {
         self.hurries_until = now + options.timeouts.recover.unwrap_or_default();
     }
 
     /// Whether the timer of an instance is set.
-    pub fn is_scheduled(&self, id: InstanceId) -> bool {
+    pub(crate) fn is_scheduled(&self, id: InstanceId) -> bool {
         self.scheduled.get(id).is_some_and(|schedule| schedule.due.is_some())
     }
 
     /// Whether the timer of an instance was ever set.
-    pub fn contains(&self, id: InstanceId) -> bool {
+    pub(crate) fn contains(&self, id: InstanceId) -> bool {
         self.scheduled.get(id).is_some()
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.scheduled.len()
     }
 
     /// Returns the timer that is due first.
-    pub fn next_timer(&self) -> Option<(Time, Timer)> {
+    pub(crate) fn next_timer(&self) -> Option<(Time, Timer)> {
         self.timers.first().copied()
     }
 
     /// Records that the recovery of an instance waits at another replica, with this many holders.
-    pub fn record_waiting(&mut self, id: InstanceId, holders: usize) {
+    pub(crate) fn record_waiting(&mut self, id: InstanceId, holders: usize) {
         let known = self.waiting.entry(id).or_default();
         *known = holders.max(*known);
     }
 
     /// Returns the most holders of each instance whose recovery waits at another replica.
-    pub fn waiting(&self) -> &BTreeMap<InstanceId, usize> {
+    pub(crate) fn waiting(&self) -> &BTreeMap<InstanceId, usize> {
         &self.waiting
     }
 
     /// Checks that the timers are those of the scheduled recoveries.
-    pub fn check(&self) -> Result<(), InvalidState> {
+    pub(crate) fn check(&self) -> Result<(), InvalidState> {
         let due = self.scheduled.iter().filter(|(_, schedule)| schedule.due.is_some());
         ensure!(self.timers.len() == due.count(), "a timer belongs to no recovery");
         Ok(())
     }
 
-    pub fn store_in(&self, image: &mut RunningImage) {
+    pub(crate) fn store_in(&self, image: &mut RunningImage) {
         for (instance, &Schedule { due, tries, .. }) in self.scheduled.iter() {
             image.recoveries.push(RecoveryImage { instance, due, tries });
         }
@@ -172,7 +178,7 @@ impl Recoveries {
         image.waiting_recoveries.clone_from(&self.waiting);
     }
 
-    pub fn restore(&mut self, image: &RunningImage) {
+    pub(crate) fn restore(&mut self, image: &RunningImage) {
         for &RecoveryImage { instance, due, tries } in &image.recoveries {
             self.scheduled.insert(instance, Schedule { due, tries, postponed: None });
             self.timers.extend(due.map(|due| timer(due, instance)));

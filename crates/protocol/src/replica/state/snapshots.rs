@@ -17,7 +17,7 @@ use crate::time::Time;
 /// The snapshots in transit. A lagging replica has exactly one timer, that of its snapshot. A crash
 /// loses them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Snapshots {
+pub(crate) struct Snapshots {
     /// `None` unless the replica is lagging.
     incoming: Option<Box<IncomingImage>>,
     outgoing: Option<Box<OutgoingImage>>,
@@ -29,7 +29,7 @@ pub struct Snapshots {
 
 /// What a lagging replica does when its timer fires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SnapshotStep {
+pub(crate) enum SnapshotStep {
     /// It waits: decisions are still arriving.
     Wait,
     /// It asks for the decisions again: they have stopped arriving after a snapshot.
@@ -44,13 +44,13 @@ pub enum SnapshotStep {
 impl Snapshots {
     /// Returns the prefixes that others have truncated and the replica has not executed. `None` unless
     /// it is lagging.
-    pub fn missing(&self) -> Option<&Dependencies> {
+    pub(crate) fn missing(&self) -> Option<&Dependencies> {
         self.incoming.as_ref().map(|incoming| &incoming.missing)
     }
 
     /// Begins to lag, as `from` has reported. The replica has `executed` instances, and lacks `first`.
     /// It waits for decisions until `due`.
-    pub fn begin_lag(
+    pub(crate) fn begin_lag(
         &mut self,
         from: ReplicaId,
         missing: Dependencies,
@@ -75,51 +75,51 @@ impl Snapshots {
     }
 
     /// Records that a lagging replica lacks these prefixes as well.
-    pub fn extend_lag(&mut self, missing: &Dependencies) {
+    pub(crate) fn extend_lag(&mut self, missing: &Dependencies) {
         self.incoming().missing.merge(missing);
     }
 
     /// Ends the lag without a snapshot.
-    pub fn end_lag(&mut self) {
+    pub(crate) fn end_lag(&mut self) {
         self.incoming = None;
     }
 
     /// Returns the timer of a lagging replica.
-    pub fn next_timer(&self) -> Option<(Time, Timer)> {
+    pub(crate) fn next_timer(&self) -> Option<(Time, Timer)> {
         let IncomingImage { due, instance, .. } = **self.incoming.as_ref()?;
         Some((due, Timer { instance, kind: TimerKind::Resend }))
     }
 
     /// Sets the timer, which names the `first` missing instance.
-    pub fn set_timer(&mut self, (due, first): (Time, InstanceId)) {
+    pub(crate) fn set_timer(&mut self, (due, first): (Time, InstanceId)) {
         let incoming = self.incoming();
         (incoming.due, incoming.instance) = (due, first);
     }
 
     /// Returns how often the replica has repeated its request since the last part.
-    pub fn resends(&self) -> u32 {
+    pub(crate) fn resends(&self) -> u32 {
         self.incoming.as_ref().map_or(0, |incoming| incoming.resends)
     }
 
     /// Returns the sender of the snapshot, and how many of how many parts have arrived, if any has.
-    pub fn progress(&self) -> Option<(ReplicaId, u32, u32)> {
+    pub(crate) fn progress(&self) -> Option<(ReplicaId, u32, u32)> {
         let incoming = self.incoming.as_ref().filter(|incoming| incoming.received > 0)?;
         Some((incoming.from, incoming.received, incoming.parts))
     }
 
     /// Whether the replica has installed a snapshot of several parts, and has not requested another one.
-    pub fn follows_one(&self) -> bool {
+    pub(crate) fn follows_one(&self) -> bool {
         self.was_large && self.incoming.as_ref().is_none_or(|incoming| !incoming.is_requested)
     }
 
     /// Records that the replica has fetched all that followed its snapshot.
-    pub fn stop_following(&mut self) {
+    pub(crate) fn stop_following(&mut self) {
         self.was_large = false;
     }
 
     /// Returns what to do when the timer fires. The replica has `executed` instances. With `by_sender`, a
     /// rejected snapshot raises only the number that its own sender must exceed.
-    pub fn on_timer(
+    pub(crate) fn on_timer(
         &mut self,
         executed: u64,
         by_sender: bool,
@@ -160,7 +160,11 @@ impl Snapshots {
     }
 
     /// Returns the requests for the next parts, and their receiver. The replica has `executed` instances.
-    pub fn request(&mut self, executed: u64, options: &Options) -> (ReplicaId, Vec<FetchSnapshot>) {
+    pub(crate) fn request(
+        &mut self,
+        executed: u64,
+        options: &Options,
+    ) -> (ReplicaId, Vec<FetchSnapshot>) {
         let incoming = self.incoming();
         let IncomingImage { from, number, received, requested, parts, instance, .. } = *incoming;
         if received == 0 {
@@ -174,7 +178,7 @@ impl Snapshots {
     }
 
     /// Whether a part has arrived before.
-    pub fn is_repeated(&self, from: ReplicaId, message: &SnapshotPart) -> bool {
+    pub(crate) fn is_repeated(&self, from: ReplicaId, message: &SnapshotPart) -> bool {
         self.incoming.as_ref().is_some_and(|it| {
             (from, message.number) == (it.from, it.number) && message.part < it.received
         })
@@ -182,7 +186,7 @@ impl Snapshots {
 
     /// Adds a part. Returns the content of the snapshot if it is complete. The number of parts of a
     /// draft may change.
-    pub fn add_part(
+    pub(crate) fn add_part(
         &mut self,
         from: ReplicaId,
         message: SnapshotPart,
@@ -207,7 +211,7 @@ impl Snapshots {
 
     /// Discards all parts, and expects from `from` the first part of a snapshot with a higher number
     /// than `above`.
-    pub fn start_again(&mut self, from: ReplicaId, above: u64) {
+    pub(crate) fn start_again(&mut self, from: ReplicaId, above: u64) {
         let incoming = self.incoming();
         (incoming.from, incoming.number, incoming.received) = (from, above, 0);
         incoming.content = SnapshotContent::default();
@@ -215,22 +219,22 @@ impl Snapshots {
 
     /// Records that only `from` must exceed this number. Another sender may have executed no more instances, but
     /// the right ones.
-    pub fn note_rejection(&mut self, from: ReplicaId, above: u64) {
+    pub(crate) fn note_rejection(&mut self, from: ReplicaId, above: u64) {
         self.incoming().rejected.insert(from, above);
     }
 
     /// Returns the state after the installation of a snapshot: none is in transit.
-    pub fn after_snapshot(&self) -> Self {
+    pub(crate) fn after_snapshot(&self) -> Self {
         let was_large = self.incoming.as_ref().is_some_and(|incoming| incoming.parts > 1);
         Self { installed: self.installed + 1, was_large, ..Self::default() }
     }
 
     /// Returns the state in the next epoch: no snapshot is in transit.
-    pub fn after_epoch(&self) -> Self {
+    pub(crate) fn after_epoch(&self) -> Self {
         Self { installed: self.installed, ..Self::default() }
     }
 
-    pub fn installed(&self) -> u64 {
+    pub(crate) fn installed(&self) -> u64 {
         self.installed
     }
 
@@ -242,12 +246,12 @@ impl Snapshots {
 /// The sender.
 impl Snapshots {
     /// Whether the replica offers a snapshot of at least `number` executed instances.
-    pub fn offers(&self, number: u64) -> bool {
+    pub(crate) fn offers(&self, number: u64) -> bool {
         self.outgoing.as_ref().is_some_and(|it| it.number >= number && !it.parts.is_empty())
     }
 
     /// Offers a snapshot of `number` executed instances, with these prefixes, in place of an older one.
-    pub fn offer(
+    pub(crate) fn offer(
         &mut self,
         number: u64,
         executed: Dependencies,
@@ -268,13 +272,13 @@ impl Snapshots {
     }
 
     /// Returns the offered snapshot, to continue its draft.
-    pub fn offered(&mut self) -> Option<&mut OutgoingImage> {
+    pub(crate) fn offered(&mut self) -> Option<&mut OutgoingImage> {
         self.outgoing.as_deref_mut()
     }
 
     /// Returns the requested part of the offered snapshot, or its first part if the request is for
     /// another one.
-    pub fn part_for(&mut self, to: ReplicaId, request: &FetchSnapshot) -> SnapshotPart {
+    pub(crate) fn part_for(&mut self, to: ReplicaId, request: &FetchSnapshot) -> SnapshotPart {
         let outgoing = self.outgoing.as_mut().expect("the replica offers a snapshot");
         outgoing.receivers.insert(to);
         let parts = u32::try_from(part_count(outgoing)).unwrap_or(u32::MAX);
@@ -295,7 +299,7 @@ impl Snapshots {
     /// A resumable snapshot of several parts may retain as much more as has been sent, so a transfer that is faster than the
     /// writes is never given up. Its receivers must fetch all of this after the installation, so it stays
     /// without its parts, and follows them until they are well within the usual limits.
-    pub fn release(
+    pub(crate) fn release(
         &mut self,
         durable: &Durable,
         options: &Options,
@@ -326,13 +330,13 @@ impl Snapshots {
     }
 
     /// Returns the part of `prefixes` that the receivers of the offered snapshot do not need.
-    pub fn unneeded(&self, prefixes: &Dependencies) -> Dependencies {
+    pub(crate) fn unneeded(&self, prefixes: &Dependencies) -> Dependencies {
         self.outgoing.as_ref().map_or(*prefixes, |it| prefixes.intersection(&it.executed))
     }
 }
 
 impl Snapshots {
-    pub fn store_in(&self, image: &mut RunningImage) {
+    pub(crate) fn store_in(&self, image: &mut RunningImage) {
         image.incoming = self.incoming.as_deref().cloned();
         image.outgoing = self.outgoing.as_deref().cloned();
         image.installed_snapshots = self.installed;
@@ -340,17 +344,17 @@ impl Snapshots {
     }
 
     /// Returns the contents of both snapshots.
-    pub fn contents(&self) -> impl Iterator<Item = &SnapshotContent> {
+    pub(crate) fn contents(&self) -> impl Iterator<Item = &SnapshotContent> {
         let outgoing = self.outgoing.iter().flat_map(|outgoing| &outgoing.parts);
         self.incoming.iter().map(|incoming| &incoming.content).chain(outgoing)
     }
 
     /// Returns the draft of the offered snapshot.
-    pub fn draft(&self) -> Option<&DraftImage> {
+    pub(crate) fn draft(&self) -> Option<&DraftImage> {
         self.outgoing.as_ref()?.draft.as_ref()
     }
 
-    pub fn restore(&mut self, image: &RunningImage) {
+    pub(crate) fn restore(&mut self, image: &RunningImage) {
         self.incoming = image.incoming.clone().map(Box::new);
         self.outgoing = image.outgoing.clone().map(Box::new);
         self.installed = image.installed_snapshots;
@@ -360,10 +364,10 @@ impl Snapshots {
 
 /// The approximate size of an item of a snapshot without its keys and values, in bytes. It must stay the same, so
 /// that a sender splits a snapshot in the same way after an upgrade.
-pub const ITEM_BYTES: u64 = 100;
+pub(crate) const ITEM_BYTES: u64 = 100;
 
 /// Returns the approximate size of a part, in bytes.
-pub fn part_size(part: &SnapshotContent) -> u64 {
+pub(crate) fn part_size(part: &SnapshotContent) -> u64 {
     part.bytes() + items(part) * ITEM_BYTES
 }
 

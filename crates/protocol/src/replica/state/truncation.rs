@@ -17,7 +17,7 @@ use crate::thresholds::Threshold;
 /// The retention of the log. It follows the [`Durable`] state, whose truncated prefixes and progress
 /// reports change through this type, or before [`Truncation::follow`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Truncation {
+pub(crate) struct Truncation {
     /// For each row, the amount that is executed and still in the log.
     retained: Vec<LogSize>,
     /// The amount executed since the last progress report.
@@ -41,7 +41,7 @@ struct Plan {
 
 /// Progress.
 impl Truncation {
-    pub fn new(replicas: usize) -> Self {
+    pub(crate) fn new(replicas: usize) -> Self {
         Self {
             retained: vec![LogSize::NONE; replicas],
             unreported: LogSize::NONE,
@@ -52,24 +52,24 @@ impl Truncation {
     }
 
     /// Takes over the executed instances and the lagging replicas of a durable state.
-    pub fn follow(&mut self, durable: &Durable, options: &Options) {
+    pub(crate) fn follow(&mut self, durable: &Durable, options: &Options) {
         self.retained = Self::count_retained(durable).collect();
         self.lagging = Self::find_lagging(durable, options);
     }
 
     /// Records the execution of an instance of this size.
-    pub fn record_execution(&mut self, id: InstanceId, size: LogSize) {
+    pub(crate) fn record_execution(&mut self, id: InstanceId, size: LogSize) {
         self.retained[id.replica.index()] += size;
         self.unreported += size;
     }
 
     /// Returns the amount of the log that is executed and not truncated.
-    pub fn retained(&self) -> LogSize {
+    pub(crate) fn retained(&self) -> LogSize {
         self.retained.iter().copied().sum()
     }
 
     /// Returns whether a progress report is due, and counts it as sent.
-    pub fn take_report(&mut self, limits: &Retention) -> bool {
+    pub(crate) fn take_report(&mut self, limits: &Retention) -> bool {
         let (LogSize { commands, bytes }, every) = (self.unreported, limits.gossip_every.max(1));
         let is_due = commands >= every || bytes >= limits.gossip_bytes.max(1);
         if is_due {
@@ -80,7 +80,7 @@ impl Truncation {
     }
 
     /// Records the progress report of another replica.
-    pub fn record_report(
+    pub(crate) fn record_report(
         &mut self,
         from: ReplicaId,
         report: &Executed,
@@ -94,18 +94,18 @@ impl Truncation {
 
     /// Takes over what others had reported as truncated `before` the installation of a snapshot, and
     /// what its sender has `truncated`.
-    pub fn inherit(&mut self, before: &Self, sender: ReplicaId, truncated: &Dependencies) {
+    pub(crate) fn inherit(&mut self, before: &Self, sender: ReplicaId, truncated: &Dependencies) {
         self.truncated_by.clone_from(&before.truncated_by);
         self.truncated_by[sender.index()].merge(truncated);
     }
 
     /// Returns the replicas that have not executed all instances that this one has truncated.
-    pub fn lagging(&self) -> ReplicaSet {
+    pub(crate) fn lagging(&self) -> ReplicaSet {
         self.lagging
     }
 
     /// Whether the totals and the lagging replicas are those of the durable state.
-    pub fn is_of(&self, durable: &Durable, options: &Options) -> bool {
+    pub(crate) fn is_of(&self, durable: &Durable, options: &Options) -> bool {
         self.lagging == Self::find_lagging(durable, options)
             && Self::count_retained(durable).eq(self.retained.iter().copied())
     }
@@ -127,7 +127,7 @@ impl Truncation {
 impl Truncation {
     /// Returns how much of the `executed` prefixes to truncate: each row retains its last `retain`
     /// commands, or fewer if these exceed `retain_bytes`. `None` if the rest is not worth the work.
-    pub fn excess(
+    pub(crate) fn excess(
         &self,
         executed: &Dependencies,
         durable: &Durable,
@@ -151,7 +151,7 @@ impl Truncation {
     }
 
     /// Removes the instances in `up_to` from the log, and passes each to `removed`.
-    pub fn truncate(
+    pub(crate) fn truncate(
         &mut self,
         up_to: &Dependencies,
         durable: &mut Durable,
@@ -177,7 +177,7 @@ impl Truncation {
     /// The fence takes the place of forgotten keys. A proposal takes the fast path only if it covers
     /// the fence, which it does if its leader has truncated as much. So all other replicas must have
     /// truncated these prefixes as well. Lagging replicas do not count: their requests are ignored.
-    pub fn forgettable(&self, durable: &Durable, options: &Options) -> Dependencies {
+    pub(crate) fn forgettable(&self, durable: &Durable, options: &Options) -> Dependencies {
         let peers = options.others().filter(|peer| !self.lagging.contains(*peer));
         peers.fold(durable.truncated, |by_all, peer| {
             options.rules.forgets_keys(&by_all, &self.truncated_by[peer.index()])
@@ -190,7 +190,12 @@ impl Truncation {
     /// Returns the replicas for which a truncation does not wait: lagging ones first, then those
     /// that exceed the limits, furthest behind first. Never so many that the others are no
     /// majority. `own` are the executed prefixes of this replica.
-    pub fn excluded(&self, own: &Dependencies, durable: &Durable, options: &Options) -> ReplicaSet {
+    pub(crate) fn excluded(
+        &self,
+        own: &Dependencies,
+        durable: &Durable,
+        options: &Options,
+    ) -> ReplicaSet {
         let executed_by = |peer: ReplicaId| &durable.executed_by[peer.index()];
         let mut excluded = self.lagging;
         let most = options.retention.lag_limit();
@@ -212,7 +217,7 @@ impl Truncation {
 
     /// Whether the log retains more than `most` for a replica that has executed these prefixes. Reads
     /// the retained instances only if their total exceeds it, which is rare.
-    pub fn retains_more(
+    pub(crate) fn retains_more(
         &self,
         most: LogSize,
         executed: &Dependencies,
@@ -237,13 +242,13 @@ impl Truncation {
     }
 
     /// Returns the prefixes of the planned truncation.
-    pub fn planned(&self) -> Option<&Dependencies> {
+    pub(crate) fn planned(&self) -> Option<&Dependencies> {
         self.planned.as_ref().map(|plan| &plan.up_to)
     }
 
     /// Extends the fence over `up_to`, and plans to truncate these prefixes after the decisions of the
     /// `undecided` instances.
-    pub fn plan(
+    pub(crate) fn plan(
         &mut self,
         up_to: Dependencies,
         undecided: BTreeSet<InstanceId>,
@@ -255,7 +260,7 @@ impl Truncation {
 
     /// Ends the plan if its instances are decided and the replica `is_recovering` none. Returns the
     /// prefixes to truncate, if they are still worth the work.
-    pub fn take_plan(
+    pub(crate) fn take_plan(
         &mut self,
         is_recovering: bool,
         durable: &Durable,
@@ -269,7 +274,7 @@ impl Truncation {
 
     /// Drops the plan, since no replica lags too far. Removes the fence if the rules permit it. The
     /// standard rules never do.
-    pub fn cancel_plan(&mut self, durable: &mut Durable, options: &Options) {
+    pub(crate) fn cancel_plan(&mut self, durable: &mut Durable, options: &Options) {
         self.planned = None;
         let Durable { fence, executed_by, .. } = &*durable;
         let has_truncated = |peer: ReplicaId| {
@@ -284,7 +289,7 @@ impl Truncation {
 
 impl Truncation {
     /// Adds this state to an image that has its peers.
-    pub fn store_in(&self, image: &mut RunningImage) {
+    pub(crate) fn store_in(&self, image: &mut RunningImage) {
         for (peer, truncated) in image.peers.iter_mut().zip(&self.truncated_by) {
             peer.truncated = *truncated;
         }
@@ -292,7 +297,7 @@ impl Truncation {
         image.unreported = self.unreported;
     }
 
-    pub fn restore(&mut self, image: &RunningImage) {
+    pub(crate) fn restore(&mut self, image: &RunningImage) {
         self.truncated_by = image.peers.iter().map(|peer| peer.truncated).collect();
         let planned = image.pending_truncation.clone();
         self.planned = planned.map(|(up_to, undecided)| Plan { up_to, undecided });

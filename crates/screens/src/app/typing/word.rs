@@ -12,7 +12,7 @@ use crate::shell::table::TARGET;
 
 /// A letter that has acted as a key, and may begin a command.
 #[derive(Clone, Copy, Debug)]
-pub struct Word {
+pub(crate) struct Word {
     first: char,
     /// The second letter, which has not acted yet.
     pub held: Option<char>,
@@ -22,7 +22,7 @@ pub struct Word {
 
 /// The names that a word may begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Names {
+pub(crate) enum Names {
     /// Those of scripts, those with arguments, and `quit`.
     Usual,
     /// Also those of keys and screens, and all aliases.
@@ -31,7 +31,7 @@ pub enum Names {
 
 impl Names {
     /// Whether one of them begins with a text.
-    pub fn begin_with(self, text: &str) -> bool {
+    pub(crate) fn begin_with(self, text: &str) -> bool {
         if self == Self::Usual {
             let mut rows = Row::all().filter(|row| row.name().starts_with(text));
             return rows.any(|row| {
@@ -46,21 +46,21 @@ impl Names {
 }
 
 impl Word {
-    pub fn new(first: char, at: Duration) -> Self {
+    pub(crate) fn new(first: char, at: Duration) -> Self {
         Self { first, held: None, at }
     }
 
-    pub fn holding(self, letter: char, at: Duration) -> Self {
+    pub(crate) fn holding(self, letter: char, at: Duration) -> Self {
         Self { held: Some(letter), at, ..self }
     }
 
     /// Whether the time for the next letter is over.
-    pub fn has_ended(self, now: Duration) -> bool {
+    pub(crate) fn has_ended(self, now: Duration) -> bool {
         now > self.at + WORD_GAP
     }
 
     /// Returns the letters, with one more.
-    pub fn followed_by(self, letter: char) -> String {
+    pub(crate) fn followed_by(self, letter: char) -> String {
         [Some(self.first), self.held, Some(letter)].into_iter().flatten().collect()
     }
 }

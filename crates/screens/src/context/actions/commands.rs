@@ -16,7 +16,7 @@ use epaxos_core::script::words::StepCount;
 
 impl Context {
     /// Executes a command of the shared state. Returns false for all other commands.
-    pub fn handle(&mut self, command: UiCommand) -> bool {
+    pub(crate) fn handle(&mut self, command: UiCommand) -> bool {
         match command {
             UiCommand::PauseOrRun => self.play_or_pause(),
             UiCommand::Step | UiCommand::StepAll if self.waits_for_release(command) => {}
@@ -78,7 +78,7 @@ impl Context {
     }
 
     /// Whether a command of the shared state has an effect now. None for all other commands.
-    pub fn can_handle(&self, command: UiCommand) -> Option<bool> {
+    pub(crate) fn can_handle(&self, command: UiCommand) -> Option<bool> {
         let conditions = &self.view.conditions;
         let is_held = || self.view.in_flight.held().next().is_some();
         Some(match command {

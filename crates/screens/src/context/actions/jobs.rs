@@ -53,7 +53,7 @@ impl Context {
     }
 
     /// Processes one slice of the background job.
-    pub fn continue_job(&mut self) {
+    pub(crate) fn continue_job(&mut self) {
         let result = match self.jobs.active.take() {
             None => Ok(()),
             Some(BackgroundJob::Seek(seek, then)) => self.continue_seek(seek, then),
@@ -203,7 +203,7 @@ impl Context {
     }
 
     /// Stops the background job, and returns its description.
-    pub fn stop_job(&mut self) -> Option<String> {
+    pub(crate) fn stop_job(&mut self) -> Option<String> {
         let job = self.jobs.active.take()?;
         let description = job.describe(&self.view);
         match job {

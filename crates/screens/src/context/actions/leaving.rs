@@ -63,7 +63,7 @@ impl Context {
 
     /// Quits the monitor. If other processes keep a paused or disturbed cluster, or if work would be
     /// lost, the monitor first says so, and quits at the second command.
-    pub fn leave(&mut self) {
+    pub(crate) fn leave(&mut self) {
         self.leave_or_ask(None);
     }
 

@@ -127,13 +127,13 @@ impl Context {
     }
 
     /// Whether the last step involved a replica.
-    pub fn is_replica_changed(&self, replica: ReplicaId) -> bool {
+    pub(crate) fn is_replica_changed(&self, replica: ReplicaId) -> bool {
         self.view.replica(replica).last.is_some_and(|last| self.is_changed(last))
     }
 
     /// Whether the last step changed something, given the entry of its last change. Nothing is
     /// marked while the cluster runs.
-    pub fn is_changed(&self, since: EntryId) -> bool {
+    pub(crate) fn is_changed(&self, since: EntryId) -> bool {
         self.is_stepping() && self.timeline.last_step_start.is_some_and(|start| since >= start)
     }
 }

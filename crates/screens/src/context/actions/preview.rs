@@ -92,7 +92,7 @@ impl Context {
 
     /// Requests the prediction for the selected message or timer, unless it is known or pending.
     /// A lesson does not reveal its next step.
-    pub fn request_preview(&mut self) {
+    pub(crate) fn request_preview(&mut self) {
         let is_predictable = !self.view.config.external;
         let Some(next) = self.selection.input.filter(|_| is_predictable) else { return };
         let receiver = match next {

@@ -9,7 +9,7 @@ use epaxos_core::explain::question::{About, Question};
 
 impl Context {
     /// Resets the questions if another item is selected.
-    pub fn sync_questions(&mut self) {
+    pub(crate) fn sync_questions(&mut self) {
         let subject = Some(SelectedSubject::of(&self.selection, &self.view));
         let is_open = self.questions.is_open;
         let keeps_typed = is_open && self.questions.typed.is_some();
@@ -21,7 +21,7 @@ impl Context {
     }
 
     /// Returns the available questions: the typed one first, then the suggested ones.
-    pub fn suggested_questions(&self) -> Vec<Question> {
+    pub(crate) fn suggested_questions(&self) -> Vec<Question> {
         let subject = SelectedSubject::of(&self.selection, &self.view);
         let message = subject.message.map(About::Message);
         let entry = subject.entry.map(About::Entry);
@@ -50,7 +50,7 @@ impl Context {
     }
 
     /// Shows the answer to a typed question.
-    pub fn ask(&mut self, question: Question) {
+    pub(crate) fn ask(&mut self, question: Question) {
         self.sync_questions();
         self.questions.typed = Some(question);
         self.questions.question = 0;
@@ -59,7 +59,7 @@ impl Context {
     }
 
     /// Moves to another clause, or to another question.
-    pub fn move_in_answer(&mut self, to: Movement) {
+    pub(crate) fn move_in_answer(&mut self, to: Movement) {
         let Some((question, questions, answer)) = self.answer() else { return };
         let last = answer.clauses.len().saturating_sub(1);
         match to {
@@ -77,7 +77,7 @@ impl Context {
     }
 
     /// Goes to the evidence for the selected clause.
-    pub fn follow_link(&mut self) {
+    pub(crate) fn follow_link(&mut self) {
         let Some((.., answer)) = self.answer() else { return };
         let last = answer.clauses.len().saturating_sub(1);
         let clause = answer.clauses.get(self.questions.clause.min(last));

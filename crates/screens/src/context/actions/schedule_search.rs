@@ -71,7 +71,7 @@ impl Context {
 
     /// Processes the result of a search, unless the search was cancelled. `is_user_busy` says whether a
     /// switch to another branch would disturb the user: while typing, or while a window is open.
-    pub fn finish_search(
+    pub(crate) fn finish_search(
         &mut self,
         cancelled: &Arc<AtomicBool>,
         outcome: Result<SearchOutcome, String>,

@@ -98,7 +98,7 @@ impl Context {
     }
 
     /// Shows a simulated cluster at a position.
-    pub fn show_replay(&mut self, branch: BranchId, at: u64, cluster: SimulatedCluster) {
+    pub(crate) fn show_replay(&mut self, branch: BranchId, at: u64, cluster: SimulatedCluster) {
         self.stop_job();
         let mut checks = Checks::new(&cluster.view().config);
         checks.restart(cluster.view());
@@ -230,7 +230,7 @@ impl Context {
     }
 
     /// Describes the displayed position, or shows the error.
-    pub fn report_position(&mut self, result: Result<(), String>) {
+    pub(crate) fn report_position(&mut self, result: Result<(), String>) {
         if let Err(sentence) = result {
             return self.notify(sentence, Severity::Bad);
         }

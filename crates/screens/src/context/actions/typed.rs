@@ -9,7 +9,7 @@ use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a typed script command, or returns why it is invalid.
-    pub fn execute_typed(&mut self, command: ScriptCommand) -> Result<(), String> {
+    pub(crate) fn execute_typed(&mut self, command: ScriptCommand) -> Result<(), String> {
         if let ScriptCommand::Why(asked) = &command {
             let question = asked.question()?;
             self.feedback.message = None;

@@ -5,7 +5,7 @@ use crate::context::selection::Selection;
 use epaxos_core::timeline::tree::BranchId;
 
 /// The displayed position and the selection.
-pub struct Viewpoint {
+pub(crate) struct Viewpoint {
     /// `None` for the live cluster.
     position: Option<(BranchId, u64)>,
     selection: Selection,

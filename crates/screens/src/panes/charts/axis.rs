@@ -19,7 +19,7 @@ use epaxos_core::observe::series::Series;
 use epaxos_core::timeline::tree::BranchId;
 
 /// Each second has the same whole number of columns. They narrow while the run is young, and then scroll.
-pub struct TimeAxis<'a> {
+pub(crate) struct TimeAxis<'a> {
     /// The run that the axis spans.
     series: &'a Series,
     left: u16,
@@ -33,7 +33,7 @@ pub struct TimeAxis<'a> {
 
 impl<'a> TimeAxis<'a> {
     /// The recent past keeps the axis of the live cluster, so that a click also leads forward.
-    pub fn new(chart: Rect, cx: &'a Context) -> Self {
+    pub(crate) fn new(chart: Rect, cx: &'a Context) -> Self {
         let own = Self::spanning(&cx.view.series, chart);
         let live = Self::spanning(&cx.timeline.live_view(&cx.view).series, chart);
         let is_past = cx.timeline.position().0 == BranchId::MAIN;
@@ -60,46 +60,46 @@ impl<'a> TimeAxis<'a> {
     }
 
     /// Returns the seconds up to the displayed position.
-    pub fn seconds(&self) -> RangeInclusive<u64> {
+    pub(crate) fn seconds(&self) -> RangeInclusive<u64> {
         self.span.start..=self.present
     }
 
-    pub fn columns(&self, second: u64) -> Range<u16> {
+    pub(crate) fn columns(&self, second: u64) -> Range<u16> {
         let start = self.left + u16::try_from(second - self.span.start).unwrap_or(0) * self.each;
         start..start + self.each
     }
 
-    pub fn middle(&self, second: u64) -> u16 {
+    pub(crate) fn middle(&self, second: u64) -> u16 {
         self.columns(second).start + (self.each - 1) / 2
     }
 
     /// Draws a sign from the middle of a second on, without the colours of the bar behind it.
-    pub fn put(&self, frame: &mut Frame, second: u64, y: u16, sign: &str, style: Style) {
+    pub(crate) fn put(&self, frame: &mut Frame, second: u64, y: u16, sign: &str, style: Style) {
         let x = self.middle(second);
         let room = self.columns(self.span.end).start - x;
         frame.buffer_mut().set_stringn(x, y, sign, room.into(), Style::reset().patch(style));
     }
 
     /// Returns a chart without its labels.
-    pub fn plot(&self, chart: Rect) -> Rect {
+    pub(crate) fn plot(&self, chart: Rect) -> Rect {
         split(chart, self.left - chart.x).1
     }
 
     /// Returns the number of steps up to the end of the second in a column.
-    pub fn steps_at(&self, x: u16) -> Option<u64> {
+    pub(crate) fn steps_at(&self, x: u16) -> Option<u64> {
         let second = self.span.start + u64::from(x.checked_sub(self.left)? / self.each);
         Some(self.series.steps_until(second))
     }
 
     /// Says why a chart is empty.
-    pub fn note(&self, frame: &mut Frame, chart: Rect, note: &str, cx: &Context) {
+    pub(crate) fn note(&self, frame: &mut Frame, chart: Rect, note: &str, cx: &Context) {
         let plot = self.plot(chart);
         let lines = text::wrap(note, usize::from(plot.width)).into_iter();
         draw_lines(frame, plot, lines.map(|line| Line::styled(line, cx.theme().dim())).collect());
     }
 
     /// Draws the times and the marks. If they share one row, the marks come first.
-    pub fn render(&self, frame: &mut Frame, area: Rect, cx: &Context) {
+    pub(crate) fn render(&self, frame: &mut Frame, area: Rect, cx: &Context) {
         if self.plot(area).is_empty() {
             return;
         }
@@ -131,7 +131,7 @@ impl<'a> TimeAxis<'a> {
     }
 
     /// Continues each mark as a line through the blank cells of a chart.
-    pub fn render_lines(&self, frame: &mut Frame, chart: Rect, cx: &Context) {
+    pub(crate) fn render_lines(&self, frame: &mut Frame, chart: Rect, cx: &Context) {
         for (x, mark) in self.marks(cx) {
             let style = if mark.is_fault { cx.theme().bad() } else { cx.theme().faint() };
             for y in chart.top()..chart.bottom() {

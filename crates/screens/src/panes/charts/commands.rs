@@ -21,7 +21,10 @@ use epaxos_core::observe::series::{Stage, Tally};
 use epaxos_protocol::instance::{Path, Phase};
 
 /// Returns the legend with the paths that have occurred, the fullest form first.
-pub fn headings(fast_share: Option<String>, cx: &Context) -> impl Iterator<Item = Line<'static>> {
+pub(crate) fn headings(
+    fast_share: Option<String>,
+    cx: &Context,
+) -> impl Iterator<Item = Line<'static>> {
     let theme = cx.theme();
     let share = fast_share.map(|share| format!(" {share}")).unwrap_or_default();
     let forms = [
@@ -47,7 +50,7 @@ pub fn headings(fast_share: Option<String>, cx: &Context) -> impl Iterator<Item 
     forms.map(heading).into_iter().chain([Line::styled("● answers", theme.strong())])
 }
 
-pub fn name(path: Path) -> &'static str {
+pub(crate) fn name(path: Path) -> &'static str {
     match path {
         Path::Fast => "fast",
         Path::Slow => "slow",
@@ -56,7 +59,7 @@ pub fn name(path: Path) -> &'static str {
 }
 
 /// A path has the colour of the last phase before its commit, like the messages of that phase.
-pub fn style(path: Path, theme: Theme) -> Style {
+pub(crate) fn style(path: Path, theme: Theme) -> Style {
     match path {
         Path::Fast => theme.phase(Phase::PreAccepted),
         Path::Slow => theme.phase(Phase::Accepted),
@@ -77,7 +80,7 @@ fn has_patterns(cx: &Context) -> bool {
     cx.settings.ascii || cx.theme() == Theme::Mono
 }
 
-pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) {
+pub(crate) fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) {
     if chart.is_empty() {
         return;
     }
@@ -150,7 +153,7 @@ fn render_answers(frame: &mut Frame, chart: Rect, scale: Scale, axis: &TimeAxis,
     }
 }
 
-pub fn label(stall: &Range<Duration>) -> String {
+pub(crate) fn label(stall: &Range<Duration>) -> String {
     let length = short_time(micros(stall.end.saturating_sub(stall.start)));
     format!("from {}s: no answer for {length}", stall.start.as_secs())
 }

@@ -14,7 +14,7 @@ use epaxos_core::observe::series::{LONG_WAIT, Series, Stage, Tally};
 use epaxos_protocol::instance::Path;
 
 /// The figures of the last seconds.
-pub struct Figures<'a> {
+pub(crate) struct Figures<'a> {
     cx: &'a Context,
     /// The time over which the rates count.
     span: Duration,
@@ -29,7 +29,7 @@ pub struct Figures<'a> {
 }
 
 impl<'a> Figures<'a> {
-    pub fn of(cx: &'a Context) -> Self {
+    pub(crate) fn of(cx: &'a Context) -> Self {
         let series = &cx.view.series;
         let now = series.present().as_secs();
         let is_stalled = cx.view.conditions.paused || series.wait_after(now) > Some(LONG_WAIT);
@@ -50,12 +50,12 @@ impl<'a> Figures<'a> {
     }
 
     /// Returns the line that asks why clients wait.
-    pub fn question(&self) -> Option<String> {
+    pub(crate) fn question(&self) -> Option<String> {
         self.obstacle.as_ref().map(|obstacle| format!("why {}", obstacle.question))
     }
 
     /// Returns the fullest wording that fits into one line, or else two lines.
-    pub fn lines(&self, columns: u16) -> Vec<Line<'static>> {
+    pub(crate) fn lines(&self, columns: u16) -> Vec<Line<'static>> {
         let mut lines: Vec<Line> = Vec::new();
         for (gap, has_span, messages) in WORDINGS {
             lines.clear();
@@ -183,7 +183,7 @@ fn last(series: &Series, seconds: u64) -> (Duration, Tally) {
 }
 
 /// Returns the figures for a monitor without a screen.
-pub fn as_text(cx: &Context) -> Vec<String> {
+pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     let figures = Figures::of(cx);
     let mut lines = figures.lines(u16::MAX);
     let [_, rate] = figures.rates();
@@ -202,7 +202,7 @@ pub fn as_text(cx: &Context) -> Vec<String> {
 }
 
 /// Returns the name of all that the monitor has counted.
-pub fn whole_run(cx: &Context) -> &'static str {
+pub(crate) fn whole_run(cx: &Context) -> &'static str {
     match () {
         () if cx.view.config.external => "whole run",
         () if cx.view.series.total().is_partial => "seen steps",
@@ -212,7 +212,7 @@ pub fn whole_run(cx: &Context) -> &'static str {
 }
 
 /// Returns what thriftiness and batches save, the fullest form first.
-pub fn savings(cx: &Context) -> impl Iterator<Item = Line<'static>> {
+pub(crate) fn savings(cx: &Context) -> impl Iterator<Item = Line<'static>> {
     let total = cx.view.series.total();
     let size = ratio(total.committed(), total.instances);
     let peers = cx.view.quorums().replicas() - 1;

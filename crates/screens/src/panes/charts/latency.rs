@@ -26,7 +26,7 @@ struct Sample {
 }
 
 /// Draws the chart, and returns its heading, the fullest form first.
-pub fn render(
+pub(crate) fn render(
     frame: &mut Frame,
     chart: Rect,
     axis: &TimeAxis,

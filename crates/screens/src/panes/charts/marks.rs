@@ -12,24 +12,24 @@ use crate::theme::Theme;
 use epaxos_core::observe::series::Mark;
 
 /// A mark and its column.
-pub type Placed<'a> = (u16, &'a Mark);
+pub(crate) type Placed<'a> = (u16, &'a Mark);
 
 /// A row in which no label covers another.
-pub struct LabelRow {
+pub(crate) struct LabelRow {
     area: Rect,
     taken: Vec<Range<u16>>,
 }
 
 impl LabelRow {
-    pub fn new(area: Rect, y: u16) -> Self {
+    pub(crate) fn new(area: Rect, y: u16) -> Self {
         Self { area: Rect { y, height: 1, ..area }, taken: Vec::new() }
     }
 
-    pub fn is_free(&self, columns: Range<u16>) -> bool {
+    pub(crate) fn is_free(&self, columns: Range<u16>) -> bool {
         self.taken.iter().all(|taken| taken.end <= columns.start || taken.start >= columns.end)
     }
 
-    pub fn put(&mut self, frame: &mut Frame, x: u16, label: &Line) {
+    pub(crate) fn put(&mut self, frame: &mut Frame, x: u16, label: &Line) {
         // A label can lie on a bar, whose colours it must not keep.
         let label = label.clone().style(Style::reset().patch(label.style));
         let (end, _) = frame.buffer_mut().set_line(x, self.area.y, &label, self.area.right() - x);
@@ -44,7 +44,7 @@ impl LabelRow {
 }
 
 /// Draws marks, which are in the order of their columns.
-pub fn render(frame: &mut Frame, row: &mut LabelRow, marks: &[Placed], theme: Theme) {
+pub(crate) fn render(frame: &mut Frame, row: &mut LabelRow, marks: &[Placed], theme: Theme) {
     for (x, mark) in marks {
         if mark.is_fault || row.is_free(*x..x + 1) {
             row.put(frame, *x, &Line::styled("▲", style(mark, theme)));

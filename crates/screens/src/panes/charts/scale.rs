@@ -10,13 +10,13 @@ use crate::text;
 use crate::theme::Theme;
 
 /// The columns to the left of a chart.
-pub const LABELS: u16 = 6;
+pub(crate) const LABELS: u16 = 6;
 
 /// The parts of a row that a bar can fill.
-pub const EIGHTHS: u64 = 8;
+pub(crate) const EIGHTHS: u64 = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scale {
+pub(crate) enum Scale {
     /// From zero to this value.
     Linear(u64),
     /// Between two values above zero.
@@ -25,16 +25,16 @@ pub enum Scale {
 
 impl Scale {
     /// Returns the least round scale that includes a value. Half of its top is round too.
-    pub fn up_to(most: u64) -> Self {
+    pub(crate) fn up_to(most: u64) -> Self {
         Self::Linear(round_up(most))
     }
 
     /// Returns the logarithmic scale on which both values have a bar.
-    pub fn around(least: u64, most: u64) -> Self {
+    pub(crate) fn around(least: u64, most: u64) -> Self {
         Self::Logarithmic { low: round_up(least / 3), high: round_up(most) }
     }
 
-    pub fn top(self) -> u64 {
+    pub(crate) fn top(self) -> u64 {
         let (Self::Linear(top) | Self::Logarithmic { high: top, .. }) = self;
         top
     }
@@ -46,7 +46,7 @@ impl Scale {
         clippy::cast_sign_loss,
         reason = "a chart has few rows"
     )]
-    pub fn height(self, value: u64, rows: u16) -> u64 {
+    pub(crate) fn height(self, value: u64, rows: u16) -> u64 {
         let full = (u64::from(rows) * EIGHTHS) as f64;
         let height = match self {
             Self::Linear(top) => full * value as f64 / top as f64,
@@ -58,13 +58,19 @@ impl Scale {
     }
 
     /// Returns the row of a chart in which the bar of a value ends.
-    pub fn row(self, value: u64, chart: Rect) -> u16 {
+    pub(crate) fn row(self, value: u64, chart: Rect) -> u16 {
         let below = self.height(value, chart.height).saturating_sub(1) / EIGHTHS;
         (chart.bottom() - 1).saturating_sub(u16::try_from(below).unwrap_or(u16::MAX)).max(chart.y)
     }
 
     /// Draws the labels. Of two in one row, the end of the scale stays.
-    pub fn render(self, frame: &mut Frame, chart: Rect, notation: fn(u64) -> String, theme: Theme) {
+    pub(crate) fn render(
+        self,
+        frame: &mut Frame,
+        chart: Rect,
+        notation: fn(u64) -> String,
+        theme: Theme,
+    ) {
         let (mut values, ends) = match self {
             Self::Linear(top) => (vec![top / 2], [0, top]),
             Self::Logarithmic { low, high } => {
@@ -91,7 +97,7 @@ fn round_up(value: u64) -> u64 {
 }
 
 /// Formats microseconds with two or three digits.
-pub fn short_time(micros: u64) -> String {
+pub(crate) fn short_time(micros: u64) -> String {
     match micros {
         0 => "0".to_owned(),
         10_000..1_000_000 => format!("{}ms", micros / 1_000),
@@ -100,12 +106,12 @@ pub fn short_time(micros: u64) -> String {
     }
 }
 
-pub fn micros(time: Duration) -> u64 {
+pub(crate) fn micros(time: Duration) -> u64 {
     time.as_micros().try_into().unwrap_or(u64::MAX)
 }
 
 /// Formats a round number of microseconds.
-pub fn round_time(micros: u64) -> String {
+pub(crate) fn round_time(micros: u64) -> String {
     short_time(micros).replace(".0", "")
 }
 

@@ -15,7 +15,7 @@ use epaxos_protocol::message::MessageKind;
 
 /// The rows for which the table has room.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Rows {
+pub(crate) enum Rows {
     /// The sums, and one row with the commands of all replicas.
     Folded,
     Replicas,
@@ -40,7 +40,7 @@ impl Column {
 }
 
 /// Draws the table, and returns the headings of the messages.
-pub fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'static> {
+pub(crate) fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'static> {
     let theme = cx.theme();
     let led = counts::led(&cx.view);
     let led_texts: Vec<_> = led.iter().map(|count| counts::text(*count, DIGITS + 1)).collect();

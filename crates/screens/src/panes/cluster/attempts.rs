@@ -42,7 +42,7 @@ pub(super) struct Round {
 
 impl Attempts {
     /// Reads the steps since the last call. `switches` identifies the displayed cluster.
-    pub fn sync(&mut self, view: &View, switches: u64) {
+    pub(crate) fn sync(&mut self, view: &View, switches: u64) {
         if self.read.0 != switches || self.read.1 < view.log.truncated() {
             *self = Self::default();
         }
@@ -86,14 +86,14 @@ impl Attempts {
     }
 
     /// Returns the attempt of a replica, unless a higher ballot has replaced it.
-    pub fn of(&self, view: &View, at: ReplicaId, instance: InstanceId) -> Option<&Attempt> {
+    pub(crate) fn of(&self, view: &View, at: ReplicaId, instance: InstanceId) -> Option<&Attempt> {
         let attempt = self.by_replica.get(&at)?.get(&instance)?;
         (view.replica(at).instance(instance)?.ballot <= attempt.ballot).then_some(attempt)
     }
 
     /// Returns the instance that the box of a replica shows: one for which it collects a quorum, or else
     /// the one that changed last. The selected instance comes first in both cases.
-    pub fn featured(
+    pub(crate) fn featured(
         &self,
         view: &View,
         at: ReplicaId,

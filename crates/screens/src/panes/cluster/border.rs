@@ -21,7 +21,7 @@ pub(super) struct Border {
 
 impl Border {
     /// Computes the line again if the sides or the map have changed.
-    pub fn sync(&mut self, sides: Vec<ReplicaSet>, map: &Map) {
+    pub(crate) fn sync(&mut self, sides: Vec<ReplicaSet>, map: &Map) {
         let of = (sides, map.area, map.points.clone());
         if of != self.of {
             self.cells = if of.0.is_empty() { Vec::new() } else { cells(&of.0, map) };
@@ -30,7 +30,7 @@ impl Border {
     }
 
     /// Returns the share of the line between two points that lies before the border, if that crosses it.
-    pub fn crossing(&self, map: &Map, from: Point, to: Point) -> Option<f64> {
+    pub(crate) fn crossing(&self, map: &Map, from: Point, to: Point) -> Option<f64> {
         let is_border = |share: &f64| {
             let at = map.cells(between(from, to, *share), Size::new(1, 1));
             self.cells.binary_search_by_key(&(at.y, at.x), |(own, _)| (own.y, own.x)).is_ok()
@@ -39,7 +39,7 @@ impl Border {
         (0..steps).map(|step| f64::from(step) / f64::from(steps)).find(is_border)
     }
 
-    pub fn render(&self, frame: &mut Frame, style: Style) {
+    pub(crate) fn render(&self, frame: &mut Frame, style: Style) {
         for (at, sign) in &self.cells {
             if let Some(cell) = frame.buffer_mut().cell_mut(*at) {
                 cell.set_char(*sign).set_style(style);

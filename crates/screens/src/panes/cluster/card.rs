@@ -28,7 +28,7 @@ pub(super) struct Card<'a> {
 
 impl Card<'_> {
     /// Draws the box. `name` stands at the start of its upper edge.
-    pub fn render(&self, frame: &mut Frame, area: Rect, mut name: Line<'static>) {
+    pub(crate) fn render(&self, frame: &mut Frame, area: Rect, mut name: Line<'static>) {
         let (cx, theme) = (self.cx, self.cx.theme());
         let (columns, rows) = (usize::from(area.width) - 2, usize::from(area.height) - 2);
         let (replica, state) = (cx.view.replica(self.id), self.state());

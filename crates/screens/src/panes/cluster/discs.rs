@@ -94,7 +94,7 @@ pub(super) fn at(cell: Position, map: &Map, discs: &[Disc]) -> Option<MessageId>
 
 impl Disc<'_> {
     /// A request is filled, and a reply is hollow.
-    pub fn draw(self, map: &Map, cx: &Context) {
+    pub(crate) fn draw(self, map: &Map, cx: &Context) {
         let Marker { id, kind, link, .. } = *self.marker;
         let centre = map.place(self.centre);
         if self.marker.is_background(cx) {

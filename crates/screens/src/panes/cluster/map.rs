@@ -23,7 +23,7 @@ pub(super) struct Map {
 
 impl Map {
     /// Returns the map with the largest boxes that leave room for the messages.
-    pub fn of(places: &[Point], area: Rect, cx: &Context) -> Self {
+    pub(crate) fn of(places: &[Point], area: Rect, cx: &Context) -> Self {
         let cells = |size: &Size| usize::from(size.width * size.height) * places.len();
         let is_wide = area.width >= TIGHT_WIDTH_MIN;
         // A lesson is about the messages and what they change, so it takes small boxes and long links.
@@ -87,21 +87,21 @@ impl Map {
     }
 
     /// Returns the cells of each replica.
-    pub fn replicas(&self) -> impl Iterator<Item = Rect> {
+    pub(crate) fn replicas(&self) -> impl Iterator<Item = Rect> {
         self.points.iter().map(|point| self.cells(*point, self.card.unwrap_or(NAME)))
     }
 
-    pub fn has(&self, link: LinkId) -> bool {
+    pub(crate) fn has(&self, link: LinkId) -> bool {
         link.from.max(link.to).index() < self.points.len()
     }
 
-    pub fn point(&self, id: ReplicaId) -> Point {
+    pub(crate) fn point(&self, id: ReplicaId) -> Point {
         self.points[id.index()]
     }
 
     /// Returns the centre of a text of this width that has come this share of its way. The way leads from
     /// the edge of one box to that of the other. `None` if the text does not fit between them.
-    pub fn on_way(&self, link: LinkId, along: f64, width: u16) -> Option<Point> {
+    pub(crate) fn on_way(&self, link: LinkId, along: f64, width: u16) -> Option<Point> {
         let (from, to) = (self.point(link.from), self.point(link.to));
         let Some(card) = self.card else { return Some(between(from, to, along)) };
         let clear = [f64::from(card.width + width) / 2.0, f64::from(card.height + 1) / 2.0];
@@ -111,19 +111,19 @@ impl Map {
     }
 
     /// Returns the point that lies this share of the way along a link.
-    pub fn on(&self, link: LinkId, along: f64) -> Point {
+    pub(crate) fn on(&self, link: LinkId, along: f64) -> Point {
         let middle = || between(self.point(link.from), self.point(link.to), 0.5);
         self.on_way(link, along, 0).unwrap_or_else(middle)
     }
 
     /// Returns the place of a point on the screen.
-    pub fn place(&self, [x, y]: Point) -> Point {
+    pub(crate) fn place(&self, [x, y]: Point) -> Point {
         [f64::from(self.area.x) + x, f64::from(self.area.y) + y]
     }
 
     /// Returns the cells of this size around a point.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "casts saturate")]
-    pub fn cells(&self, [x, y]: Point, size: Size) -> Rect {
+    pub(crate) fn cells(&self, [x, y]: Point, size: Size) -> Rect {
         let x = (x - f64::from(size.width) / 2.0).round() as u16;
         let y = (y - f64::from(size.height.saturating_sub(1)) / 2.0) as u16;
         Rect::new(
@@ -136,7 +136,7 @@ impl Map {
     }
 
     /// Draws a line around a point.
-    pub fn put(&self, frame: &mut Frame, point: Point, line: Line) {
+    pub(crate) fn put(&self, frame: &mut Frame, point: Point, line: Line) {
         let cells =
             self.cells(point, Size::new(u16::try_from(line.width()).unwrap_or(u16::MAX), 1));
         frame.render_widget(Clear, cells);

@@ -51,7 +51,7 @@ impl Marker {
 
     /// Whether the message has no part in the story. A change of the members concerns every command.
     /// The broadcast of the rival's decision would only cover the subject.
-    pub fn is_background(&self, cx: &Context) -> bool {
+    pub(crate) fn is_background(&self, cx: &Context) -> bool {
         if cx.is_within_film() {
             return cx.film().is_some_and(|film| !film.moves(self.id));
         }
@@ -62,12 +62,12 @@ impl Marker {
 }
 
 impl MovingMessages {
-    pub fn is_moving(&self) -> bool {
+    pub(crate) fn is_moving(&self) -> bool {
         self.is_moving
     }
 
     /// Starts the ways of new messages, and ends those that are over. Nothing moves without a time.
-    pub fn sync(&mut self, now: Option<Duration>, cx: &Context) {
+    pub(crate) fn sync(&mut self, now: Option<Duration>, cx: &Context) {
         let log = &cx.view.log;
         let (switches, first) =
             std::mem::replace(&mut self.read, (cx.timeline.switches, log.len()));
@@ -108,7 +108,7 @@ impl MovingMessages {
 
     /// Returns the messages to draw. Those that wait form a queue in front of their receiver, or in front
     /// of the cut that will stop them.
-    pub fn markers(&self, cx: &Context) -> Vec<Marker> {
+    pub(crate) fn markers(&self, cx: &Context) -> Vec<Marker> {
         let (now, cuts) = (cx.picture_clock().unwrap_or_default(), &cx.view.conditions.cuts);
         let share = |way: &Way| {
             now.saturating_sub(way.start)

@@ -8,7 +8,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The lanes of the visible rows, as text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct DependencyLanes {
+pub(crate) struct DependencyLanes {
     rows: Vec<String>,
     width: usize,
 }
@@ -30,7 +30,7 @@ impl DependencyLanes {
     /// Draws the dependencies among `seen`, which are in execution order, as `observer` knows them.
     /// At most `most` lanes run side by side. Edges that other edges imply are omitted, and also
     /// those within a component, which has a bracket instead.
-    pub fn of(view: &View, observer: ReplicaId, seen: &[InstanceId], most: usize) -> Self {
+    pub(crate) fn of(view: &View, observer: ReplicaId, seen: &[InstanceId], most: usize) -> Self {
         let row: BTreeMap<InstanceId, usize> =
             seen.iter().enumerate().map(|(row, id)| (*id, row)).collect();
         let instances = &view.replica(observer).instances;
@@ -142,12 +142,12 @@ impl DependencyLanes {
     }
 
     /// Returns the lanes of a row.
-    pub fn row(&self, row: usize) -> &str {
+    pub(crate) fn row(&self, row: usize) -> &str {
         self.rows.get(row).map_or("", String::as_str)
     }
 
     /// Returns the width of the lanes, in terminal columns.
-    pub fn width(&self) -> usize {
+    pub(crate) fn width(&self) -> usize {
         self.width.max(1)
     }
 }

@@ -10,7 +10,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 /// The list of instances and the position in it. It shows the instances that one replica has
 /// executed, in its execution order, and then by name the other instances that this replica knows.
 #[derive(Clone, Debug, Default)]
-pub struct ExecutionList {
+pub(crate) struct ExecutionList {
     observer: ReplicaId,
     /// Its epoch. Each one has its own positions.
     epoch: u64,
@@ -36,7 +36,7 @@ pub struct ExecutionList {
 
 impl ExecutionList {
     /// Discards all results, after a change of the filter or of the displayed cluster.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.executed.clear();
         self.scanned = 0;
         self.open.clear();
@@ -44,7 +44,7 @@ impl ExecutionList {
     }
 
     /// Returns the length of the list.
-    pub fn len(&self, view: &View) -> usize {
+    pub(crate) fn len(&self, view: &View) -> usize {
         let listed = if self.filter.is_active() {
             self.executed.len() + self.open.len()
         } else {
@@ -55,7 +55,7 @@ impl ExecutionList {
     }
 
     /// Returns how many instances of the list are executed.
-    pub fn executed(&self, view: &View) -> usize {
+    pub(crate) fn executed(&self, view: &View) -> usize {
         if self.filter.is_active() {
             self.executed.len()
         } else {
@@ -64,7 +64,7 @@ impl ExecutionList {
     }
 
     /// Returns up to `count` instances from index `from` on.
-    pub fn listed(&self, view: &View, from: usize, count: usize) -> Vec<InstanceId> {
+    pub(crate) fn listed(&self, view: &View, from: usize, count: usize) -> Vec<InstanceId> {
         if self.filter.is_active() {
             let skipped = from.saturating_sub(self.executed.len());
             let executed = self.executed.iter().skip(from);
@@ -79,7 +79,7 @@ impl ExecutionList {
     }
 
     /// Returns the index of an instance in the list.
-    pub fn position(&self, view: &View, id: InstanceId) -> Option<usize> {
+    fn position(&self, view: &View, id: InstanceId) -> Option<usize> {
         let replica = view.replica(self.observer);
         if let Some(among) = self.unknown_here.iter().position(|own| *own == id) {
             return Some(self.len(view) - self.unknown_here.len() + among);
@@ -97,7 +97,13 @@ impl ExecutionList {
 
     /// Updates the list, and keeps the selected instance visible in a pane of this height.
     /// `switches` is the number of switches between clusters so far.
-    pub fn sync(&mut self, view: &View, switches: u64, selection: &Selection, height: usize) {
+    pub(crate) fn sync(
+        &mut self,
+        view: &View,
+        switches: u64,
+        selection: &Selection,
+        height: usize,
+    ) {
         let observer = selection.order_observer();
         let epoch = view.replica(observer).membership.number();
         if (self.observer, self.epoch, self.switches) != (observer, epoch, switches) {

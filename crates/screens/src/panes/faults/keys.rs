@@ -5,10 +5,10 @@ use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, RIGHT, TableRow, bind, char};
 
 /// The context of the keys.
-pub const CONTEXT: KeyContext = KeyContext::Pane("faults");
+pub(crate) const CONTEXT: KeyContext = KeyContext::Pane("faults");
 
 /// The keys.
-pub const KEYS: &[TableRow] = &[
+pub(crate) const KEYS: &[TableRow] = &[
     bind(CONTEXT, &[char('x')], UiCommand::Cut, "cut", "Cut the selected link, or restore it"),
     bind(
         CONTEXT,

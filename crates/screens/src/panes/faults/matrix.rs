@@ -23,7 +23,7 @@ const TIMER: usize = 19;
 const BELOW: usize = 2;
 
 /// The matrix, with its dimensions for one size of the pane.
-pub struct LinkMatrix {
+pub(crate) struct LinkMatrix {
     /// The selected cell: a link, or a replica if both ends are equal.
     selected: LinkId,
     /// The number of replicas.
@@ -40,7 +40,7 @@ pub struct LinkMatrix {
 
 impl LinkMatrix {
     /// Fits the matrix into an area. The row of the selected cell is always visible.
-    pub fn of(selected: LinkId, replicas: usize, area: Rect) -> Self {
+    pub(crate) fn of(selected: LinkId, replicas: usize, area: Rect) -> Self {
         let width = usize::from(area.width);
         let cell = (width.saturating_sub(LABEL + TIMER) / replicas.max(1)).clamp(5, 9);
         let height = usize::from(area.height).saturating_sub(1 + BELOW).clamp(1, replicas.max(1));
@@ -54,14 +54,14 @@ impl LinkMatrix {
     }
 
     /// Returns the link, or the replica on the diagonal, at a visible row and a column of the area.
-    pub fn cell_at(&self, row: usize, column: usize) -> Option<LinkId> {
+    pub(crate) fn cell_at(&self, row: usize, column: usize) -> Option<LinkId> {
         let from = self.rows().nth(row)?;
         let to = ReplicaId::all(self.replicas).nth(column.checked_sub(LABEL)? / self.cell)?;
         Some(LinkId { from, to })
     }
 
     /// Returns the heading and the visible rows.
-    pub fn lines(&self, cx: &Context) -> Vec<Line<'static>> {
+    pub(crate) fn lines(&self, cx: &Context) -> Vec<Line<'static>> {
         let rows = self.rows().map(|id| self.row(cx, id));
         std::iter::once(self.heading(cx.theme())).chain(rows).collect()
     }

@@ -12,7 +12,7 @@ use epaxos_core::script::words::delay_word;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the number of faulty links and of replicas that are down.
-pub fn in_short(cx: &Context) -> String {
+pub(crate) fn in_short(cx: &Context) -> String {
     let replicas = cx.replicas();
     let links = LinkId::all(replicas).filter(|link| is_faulty(&cx.view.conditions, *link)).count();
     let down = cx.view.replicas.iter().filter(|replica| !replica.up).count();
@@ -27,7 +27,7 @@ pub fn in_short(cx: &Context) -> String {
 }
 
 /// Describes the selected link, or the replica if both ends are equal.
-pub fn selected(link: LinkId, cx: &Context) -> String {
+pub(crate) fn selected(link: LinkId, cx: &Context) -> String {
     if link.from == link.to {
         return replica(cx, link.from);
     }
@@ -75,7 +75,7 @@ fn replica(cx: &Context, id: ReplicaId) -> String {
 
 /// Returns all faults and hold rules. The flag marks faults that stop a replica or a link
 /// completely.
-pub fn in_force(cx: &Context) -> Vec<(String, bool)> {
+pub(crate) fn in_force(cx: &Context) -> Vec<(String, bool)> {
     let conditions = &cx.view.conditions;
     let all = ReplicaId::all(cx.replicas());
     let down =

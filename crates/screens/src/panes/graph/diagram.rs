@@ -25,7 +25,7 @@ use epaxos_protocol::id::InstanceId;
 /// The picture of the graph. The pane lays it out when it draws it, and keeps it until its input
 /// changes: reports can arrive far more often than frames.
 #[derive(Clone, Debug, Default)]
-pub struct GraphDiagram {
+pub(crate) struct GraphDiagram {
     /// The input of the picture: the number of switches between clusters, the version of the view, and
     /// the request.
     input: (u64, u64, PictureRequest),
@@ -38,7 +38,7 @@ pub struct GraphDiagram {
 
 impl GraphDiagram {
     /// Discards the picture if its input has changed.
-    pub fn sync(&mut self, place: Placement, cx: &Context) {
+    pub(crate) fn sync(&mut self, place: Placement, cx: &Context) {
         let input = self.input(size(place), cx);
         if input != self.input {
             self.input = input;
@@ -71,20 +71,20 @@ impl GraphDiagram {
     }
 
     /// Returns the picture as text, in the size of the pane.
-    pub fn as_text(&self, cx: &Context) -> String {
+    pub(crate) fn as_text(&self, cx: &Context) -> String {
         let size = self.input.2.size;
         let lines = as_text(&self.picture(size, cx), size, cx.settings.ascii);
         if lines.is_empty() { EMPTY.to_owned() } else { lines.join("\n") }
     }
 
     /// Whether the selected instance is in a component with others.
-    pub fn has_component(&self, cx: &Context) -> bool {
+    pub(crate) fn has_component(&self, cx: &Context) -> bool {
         let picture = self.picture(self.input.2.size, cx);
         picture.selected_node().is_some_and(|node| node.component.is_some())
     }
 
     /// Shows the selected component as a ring, or the lanes again.
-    pub fn open_or_close_ring(&mut self, place: Placement, cx: &mut Context) {
+    pub(crate) fn open_or_close_ring(&mut self, place: Placement, cx: &mut Context) {
         let picture = self.picture(size(place), cx);
         let Some(&PlacedNode { id, component, .. }) = picture.selected_node() else { return };
         if picture.is_ring() {
@@ -99,7 +99,7 @@ impl GraphDiagram {
 
     /// Selects another instance: left and right in the order of execution, up and down in the picture.
     /// At the end of the order, the selection follows new instances.
-    pub fn go(&self, to: Movement, place: Placement, cx: &mut Context) {
+    pub(crate) fn go(&self, to: Movement, place: Placement, cx: &mut Context) {
         let picture = self.picture(size(place), cx);
         let by = to.by(picture.nodes.len());
         if matches!(to, Movement::Up | Movement::Down) && picture.selected.is_some() {
@@ -127,7 +127,7 @@ impl GraphDiagram {
     }
 
     /// Selects the node at a position. Returns a number that identifies it.
-    pub fn click(&self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    pub(crate) fn click(&self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
         let area = place.rows(0);
         let cell = point(at.x.into(), at.y.into()) - point(area.x.into(), area.y.into());
         let picture = self.picture(size(place), cx);
@@ -142,7 +142,7 @@ impl GraphDiagram {
     }
 
     /// Draws the picture and its frame.
-    pub fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    pub(crate) fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
         let picture = self.picture(size(place), cx);
         let observer = cx.selection.observer.filter(|_| !cx.view.config.external);

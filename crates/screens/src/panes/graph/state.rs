@@ -8,7 +8,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// A view of the graph.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum GraphView {
+pub(crate) enum GraphView {
     /// A picture of the instances around the selected one.
     #[default]
     Picture,
@@ -22,7 +22,7 @@ pub enum GraphView {
 
 /// The displayed view and the position in it.
 #[derive(Clone, Debug, Default)]
-pub struct GraphState {
+pub(crate) struct GraphState {
     /// The displayed view.
     pub shown: GraphView,
     /// The scroll position.
@@ -35,7 +35,7 @@ pub struct GraphState {
 
 impl GraphState {
     /// Shows a view, or the picture if this view is already displayed.
-    pub fn show(&mut self, shown: GraphView) {
+    pub(crate) fn show(&mut self, shown: GraphView) {
         self.shown = if self.shown == shown { GraphView::Picture } else { shown };
         self.place = ListState::default();
         self.step = 0;
@@ -43,7 +43,7 @@ impl GraphState {
 
     /// Repeats the component search if its input has changed. Keeps the position if the instance
     /// and the replica are the same.
-    pub fn sync(&mut self, view: &View, observer: ReplicaId, selected: Option<InstanceId>) {
+    pub(crate) fn sync(&mut self, view: &View, observer: ReplicaId, selected: Option<InstanceId>) {
         let (GraphView::Walk, Some(selected)) = (self.shown, selected) else { return };
         let source = (view.version, selected, observer);
         if self.walk_source != Some(source) {
@@ -58,18 +58,18 @@ impl GraphState {
     }
 
     /// Goes to the next or the previous move of the component search.
-    pub fn move_in_walk(&mut self, forward: bool) {
+    pub(crate) fn move_in_walk(&mut self, forward: bool) {
         let last = self.walk.moves.len().saturating_sub(1);
         self.step = if forward { (self.step + 1).min(last) } else { self.step.saturating_sub(1) };
     }
 
     /// Returns the component search with the index of the displayed move.
-    pub fn walk(&self) -> (&ComponentSearch, usize) {
+    pub(crate) fn walk(&self) -> (&ComponentSearch, usize) {
         (&self.walk, self.step)
     }
 
     /// Returns the displayed move.
-    pub fn at(&self) -> Option<&SearchMove> {
+    pub(crate) fn at(&self) -> Option<&SearchMove> {
         self.walk.moves.get(self.step)
     }
 }

@@ -99,7 +99,7 @@ impl ActiveLesson {
     }
 
     /// Returns the cluster after the current step, or after the last step on the summary.
-    pub fn scene(&self) -> &Scene {
+    pub(crate) fn scene(&self) -> &Scene {
         &self.scenes[self.page.min(self.scenes.len() - 1)]
     }
 
@@ -110,7 +110,7 @@ impl ActiveLesson {
     }
 
     /// Returns how many questions the user answered correctly at the first attempt.
-    pub fn score(&self) -> usize {
+    pub(crate) fn score(&self) -> usize {
         self.chosen().filter(|(_, choice)| choice.right).count()
     }
 

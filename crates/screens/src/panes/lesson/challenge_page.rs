@@ -32,7 +32,7 @@ pub(super) struct ChallengePage {
 }
 
 impl ChallengePage {
-    pub fn of(active: &ActiveChallenge, cx: &Context, columns: usize) -> Self {
+    pub(crate) fn of(active: &ActiveChallenge, cx: &Context, columns: usize) -> Self {
         let paragraphs = match &active.rescue {
             Some(rescue) => of_rescue(active, rescue, cx),
             None => paragraphs(active, cx),
@@ -54,7 +54,7 @@ impl ChallengePage {
 
     /// Returns the number of rows that the page needs. While moves are possible, the messages matter more
     /// than a long text.
-    pub fn height_needed(&self, active: &ActiveChallenge) -> usize {
+    pub(crate) fn height_needed(&self, active: &ActiveChallenge) -> usize {
         let is_open = active.shows_own_moves() && !active.possible.is_empty();
         self.fixed_rows() + if is_open { self.text.len().min(TEXT_ROWS) } else { self.text.len() }
     }
@@ -64,7 +64,7 @@ impl ChallengePage {
     }
 
     /// Returns how many of `height` rows show the text.
-    pub fn text_rows(&self, height: usize) -> usize {
+    pub(crate) fn text_rows(&self, height: usize) -> usize {
         height.saturating_sub(self.fixed_rows()).max(1)
     }
 }

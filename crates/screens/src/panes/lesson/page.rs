@@ -41,7 +41,7 @@ pub(super) struct Page {
 
 impl Page {
     /// Returns how many of `height` rows show the text that scrolls.
-    pub fn scrolling_rows(&self, height: usize) -> usize {
+    pub(crate) fn scrolling_rows(&self, height: usize) -> usize {
         match self.question.len() {
             // One row separates the text from the question.
             rows @ 1.. if rows + 1 < height => height - rows - 1,
@@ -51,7 +51,7 @@ impl Page {
 
     /// Returns the number of lines up to which the pane scrolls. A question that fits does not leave
     /// at the top.
-    pub fn scroll_end(&self, height: usize) -> usize {
+    pub(crate) fn scroll_end(&self, height: usize) -> usize {
         match self.question.len() {
             rows @ 1.. if rows <= height => self.lines.len().min(self.question.start + height),
             _ => self.lines.len(),
@@ -59,7 +59,7 @@ impl Page {
     }
 
     /// Returns the number of rows for the question and some lines of the text above it.
-    pub fn rows_with(&self, text: usize) -> usize {
+    pub(crate) fn rows_with(&self, text: usize) -> usize {
         self.lines.len().min(self.question.len() + 1 + text)
     }
 

@@ -21,7 +21,7 @@ pub(crate) struct Column<'a> {
 }
 
 impl<'a> Column<'a> {
-    pub fn of(replica: &'a ReplicaView) -> Self {
+    pub(crate) fn of(replica: &'a ReplicaView) -> Self {
         let mut waiting: Vec<_> = replica.open.iter().take(WAITING_MAX).copied().collect();
         waiting.sort_by_cached_key(|id| arrival(replica, *id));
         let mut executed = Cow::Borrowed(&replica.executed);
@@ -32,17 +32,17 @@ impl<'a> Column<'a> {
     }
 
     /// Returns the positions that have an instance.
-    pub fn positions(&self) -> Range<u64> {
+    pub(crate) fn positions(&self) -> Range<u64> {
         let total = self.replica.executed_total();
         total - self.executed.len() as u64..total + self.waiting.len() as u64
     }
 
     /// Returns the number of instances from a position on.
-    pub fn count_from(&self, position: u64) -> u64 {
+    pub(crate) fn count_from(&self, position: u64) -> u64 {
         (self.replica.executed_total() + self.replica.open.len() as u64).saturating_sub(position)
     }
 
-    pub fn get(&self, position: u64) -> Option<InstanceId> {
+    pub(crate) fn get(&self, position: u64) -> Option<InstanceId> {
         let index = usize::try_from(position.checked_sub(self.positions().start)?).ok()?;
         let executed = &self.executed;
         executed.get(index).or_else(|| self.waiting.get(index - executed.len())).copied()
@@ -57,7 +57,7 @@ impl<'a> Column<'a> {
         newer.count() as u64 >= count
     }
 
-    pub fn position(&self, id: InstanceId) -> Option<u64> {
+    pub(crate) fn position(&self, id: InstanceId) -> Option<u64> {
         let known = self.replica.instance(id)?.order.filter(|at| self.get(*at) == Some(id));
         known.or_else(|| self.positions().rfind(|at| self.get(*at) == Some(id)))
     }

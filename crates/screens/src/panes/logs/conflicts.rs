@@ -23,7 +23,7 @@ pub(super) struct Conflicts<'a> {
 
 impl<'a> Conflicts<'a> {
     /// Finds the conflicts among entries.
-    pub fn among(entries: &[(InstanceId, &'a InstanceView)], cx: &Context) -> Self {
+    pub(crate) fn among(entries: &[(InstanceId, &'a InstanceView)], cx: &Context) -> Self {
         let with_commands = entries.iter().filter(|(_, it)| it.payload != Payload::Noop);
         let distinct: BTreeMap<_, _> = with_commands.map(|(id, it)| (*id, &it.payload)).collect();
         // For each key: its first instance, whether another one has it too, and whether any writes it.
@@ -48,12 +48,12 @@ impl<'a> Conflicts<'a> {
     }
 
     /// Whether an entry interferes with the selected instance. It may be a no-op in only some logs.
-    pub fn is_marked(&self, id: InstanceId, known: &InstanceView) -> bool {
+    pub(crate) fn is_marked(&self, id: InstanceId, known: &InstanceView) -> bool {
         known.payload != Payload::Noop && self.marked.contains(&id)
     }
 
     /// Whether an entry has a key for which several visible instances contend.
-    pub fn is_contended(&self, known: &InstanceView) -> bool {
+    pub(crate) fn is_contended(&self, known: &InstanceView) -> bool {
         known.payload.accesses().take(KEYS_MAX).any(|(key, _)| self.contended.contains(key))
     }
 }

@@ -25,7 +25,11 @@ pub(super) struct Form<'a> {
 
 impl<'a> Form<'a> {
     /// Returns the form in which these entries fit into `columns`.
-    pub fn of(entries: &[(InstanceId, &'a InstanceView)], columns: usize, cx: &Context) -> Self {
+    pub(crate) fn of(
+        entries: &[(InstanceId, &'a InstanceView)],
+        columns: usize,
+        cx: &Context,
+    ) -> Self {
         let conflicts = Conflicts::among(entries, cx);
         // Most entries occur in every log.
         let mut entries = entries.to_vec();
@@ -50,7 +54,7 @@ impl<'a> Form<'a> {
     }
 
     /// Returns the line of an entry in the log of an epoch.
-    pub fn line(
+    pub(crate) fn line(
         &self,
         cx: &Context,
         epoch: u64,

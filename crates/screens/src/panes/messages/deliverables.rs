@@ -20,7 +20,7 @@ pub enum Deliverable {
 
 impl Deliverable {
     /// Returns the input that the user can trigger with this row.
-    pub fn input(self) -> PendingInput {
+    pub(crate) fn input(self) -> PendingInput {
         match self {
             Self::Message(id) => PendingInput::Deliver(id),
             Self::Timer(replica) => PendingInput::Wake(replica),
@@ -28,7 +28,7 @@ impl Deliverable {
     }
 
     /// Returns the replica that receives the message, or whose timer this is.
-    pub fn replica(self, view: &View) -> Option<ReplicaId> {
+    pub(crate) fn replica(self, view: &View) -> Option<ReplicaId> {
         match self {
             Self::Message(id) => view.in_flight.get(id).map(|flight| flight.envelope.to),
             Self::Timer(replica) => Some(replica),
@@ -63,7 +63,7 @@ impl Deliverables {
     }
 
     /// Returns the selected message.
-    pub fn selected_message<'a>(&self, view: &'a View) -> Option<&'a Flight> {
+    pub(crate) fn selected_message<'a>(&self, view: &'a View) -> Option<&'a Flight> {
         match self.selected()? {
             Deliverable::Message(id) => view.in_flight.get(id),
             Deliverable::Timer(_) => None,
@@ -76,13 +76,13 @@ impl Deliverables {
     }
 
     /// Moves the selection.
-    pub fn move_by(&mut self, by: isize) {
+    pub(crate) fn move_by(&mut self, by: isize) {
         self.place.go(by, self.rows.len());
         self.select(self.place.selected);
     }
 
     /// Selects a row.
-    pub fn select(&mut self, index: usize) {
+    pub(crate) fn select(&mut self, index: usize) {
         self.place.selected = index;
         self.chosen = self.rows.get(index).copied();
         self.is_moved = true;
@@ -114,12 +114,12 @@ impl Deliverables {
     }
 
     /// Discards the rows after a change of the filter. The next update builds them again.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.version = None;
     }
 
     /// Rebuilds the rows if the view has changed, and keeps the selection visible.
-    pub fn sync(&mut self, view: &View, query: &Query, height: usize) {
+    pub(crate) fn sync(&mut self, view: &View, query: &Query, height: usize) {
         if self.version != Some(view.version) {
             self.version = Some(view.version);
             self.rebuild(view, query);

@@ -21,7 +21,7 @@ const STAGES: [(&str, Stage); 6] = [
 ];
 
 /// Returns the table. Every replica executes each component, so the sizes are those of one replica.
-pub fn lines(cx: &Context) -> Vec<Line<'static>> {
+pub(crate) fn lines(cx: &Context) -> Vec<Line<'static>> {
     let theme = cx.theme();
     if cx.view.config.external {
         return vec![Line::styled(

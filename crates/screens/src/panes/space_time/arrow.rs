@@ -9,7 +9,7 @@ use crate::text;
 
 /// The fate of the message that an arrow shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub(crate) enum Fate {
     /// The receiver processed it.
     Arrived,
     /// It was dropped at the receiver.
@@ -26,7 +26,7 @@ pub enum Fate {
 
 /// The appearance of an arrow.
 #[derive(Clone, Copy, Debug)]
-pub struct Look {
+pub(crate) struct Look {
     /// The fate of the message.
     pub fate: Fate,
     /// The style of the line.
@@ -54,7 +54,7 @@ impl Fate {
 
 /// Draws an arrow in a line of the screen, with the first of `labels` that fits. The caller draws
 /// the mark at its end.
-pub fn draw(
+pub(crate) fn draw(
     buffer: &mut Buffer,
     lanes: &Lanes,
     y: u16,
@@ -98,12 +98,19 @@ pub fn draw(
 }
 
 /// Whether both ends lie beyond the same edge of the screen, so that no arrow is visible.
-pub fn is_off(ends: (End, End)) -> bool {
+pub(crate) fn is_off(ends: (End, End)) -> bool {
     matches!(ends, (End::Left, End::Left) | (End::Right, End::Right))
 }
 
 /// Writes a note about an event beyond the edge of the screen, at that edge.
-pub fn at_edge(buffer: &mut Buffer, lanes: &Lanes, y: u16, end: End, note: &str, style: Style) {
+pub(crate) fn at_edge(
+    buffer: &mut Buffer,
+    lanes: &Lanes,
+    y: u16,
+    end: End,
+    note: &str,
+    style: Style,
+) {
     let start = lanes.client + 2;
     let room = usize::from(lanes.area.right().saturating_sub(start));
     match end {
@@ -127,7 +134,7 @@ fn column(lanes: &Lanes, end: End) -> Option<u16> {
 }
 
 /// Draws one cell.
-pub fn put(buffer: &mut Buffer, lanes: &Lanes, x: u16, y: u16, symbol: &str, style: Style) {
+pub(crate) fn put(buffer: &mut Buffer, lanes: &Lanes, x: u16, y: u16, symbol: &str, style: Style) {
     if lanes.contains(buffer, x, y) {
         // The style of the previous content must not remain.
         buffer[(x, y)].set_style(Style::reset()).set_symbol(symbol).set_style(style);
@@ -135,7 +142,7 @@ pub fn put(buffer: &mut Buffer, lanes: &Lanes, x: u16, y: u16, symbol: &str, sty
 }
 
 /// Writes a text, cut to the available room.
-pub fn write(buffer: &mut Buffer, lanes: &Lanes, x: u16, y: u16, text: &str, style: Style) {
+pub(crate) fn write(buffer: &mut Buffer, lanes: &Lanes, x: u16, y: u16, text: &str, style: Style) {
     if !lanes.contains(buffer, x, y) {
         return;
     }

@@ -17,7 +17,7 @@ use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
 
 /// The diagram, with everything that drawing it needs.
-pub struct Diagram<'a> {
+pub(crate) struct Diagram<'a> {
     /// The rows, the selection and the zoom.
     pub rows: &'a SpaceTime,
     /// The shared state.
@@ -30,7 +30,7 @@ pub struct Diagram<'a> {
 
 impl Diagram<'_> {
     /// Draws the names of the lanes.
-    pub fn render_heading(&self, buffer: &mut Buffer, area: Rect) {
+    pub(crate) fn render_heading(&self, buffer: &mut Buffer, area: Rect) {
         let theme = self.cx.theme();
         let lanes = &Lanes { area, ..self.lanes.clone() };
         let client = lanes.client.saturating_sub(1);
@@ -70,7 +70,7 @@ impl Diagram<'_> {
     }
 
     /// Draws the lanes. A replica that is down has a gap.
-    pub fn render_lifelines(&self, buffer: &mut Buffer, area: Rect, down: Down) {
+    pub(crate) fn render_lifelines(&self, buffer: &mut Buffer, area: Rect, down: Down) {
         let (lanes, style) = (&self.lanes, self.cx.theme().dim());
         for y in area.top()..area.bottom() {
             arrow::put(buffer, lanes, lanes.client, y, "│", style);
@@ -81,12 +81,12 @@ impl Diagram<'_> {
     }
 
     /// Draws the lanes after the last event.
-    pub fn render_lifelines_now(&self, buffer: &mut Buffer, area: Rect) {
+    pub(crate) fn render_lifelines_now(&self, buffer: &mut Buffer, area: Rect) {
         self.render_lifelines(buffer, area, Down::now(&self.cx.view));
     }
 
     /// Draws the line 'now', and the messages in flight below it.
-    pub fn render_now(&self, buffer: &mut Buffer, area: Rect, flights: usize) {
+    pub(crate) fn render_now(&self, buffer: &mut Buffer, area: Rect, flights: usize) {
         if area.is_empty() {
             return;
         }

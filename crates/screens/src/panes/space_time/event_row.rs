@@ -27,7 +27,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 
 /// Draws as many events as fit, from the first visible one.
-pub fn render(buffer: &mut Buffer, area: Rect, diagram: &Diagram) {
+pub(crate) fn render(buffer: &mut Buffer, area: Rect, diagram: &Diagram) {
     let Diagram { rows, cx, .. } = diagram;
     let each = u16::try_from(rows.zoom().lines()).unwrap_or(1);
     let place = rows.place();

@@ -9,7 +9,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// The columns of the lanes, for one size of the pane.
 #[derive(Clone, Debug)]
-pub struct Lanes {
+pub(crate) struct Lanes {
     /// The area inside the frame of the pane.
     pub area: Rect,
     /// The column of the clients' lane.
@@ -24,7 +24,7 @@ pub struct Lanes {
 
 /// The position of an end of an arrow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub(crate) enum End {
     /// In a column.
     At(u16),
     /// Beyond the left edge.
@@ -37,7 +37,7 @@ pub enum End {
 
 impl Lanes {
     /// Places the lanes in an area. The lane of the selected item is visible, or else the selected lane.
-    pub fn of(rows: &SpaceTime, view: &View, area: Rect) -> Self {
+    pub(crate) fn of(rows: &SpaceTime, view: &View, area: Rect) -> Self {
         let lanes = rows.lanes(view.replicas.len());
         let client = area.x + gutter(view) + 1;
         let room = area.right().saturating_sub(client + MARGIN);
@@ -55,7 +55,7 @@ impl Lanes {
     }
 
     /// Returns the position of a replica's lane.
-    pub fn end(&self, replica: ReplicaId) -> End {
+    pub(crate) fn end(&self, replica: ReplicaId) -> End {
         match self.seen.iter().find(|(id, _)| *id == replica) {
             Some((_, column)) => End::At(*column),
             None if self.left.contains(&replica) => End::Left,
@@ -65,19 +65,19 @@ impl Lanes {
     }
 
     /// Whether a cell lies in the pane and in the buffer.
-    pub fn contains(&self, buffer: &Buffer, x: u16, y: u16) -> bool {
+    pub(crate) fn contains(&self, buffer: &Buffer, x: u16, y: u16) -> bool {
         self.area.contains((x, y).into()) && buffer.area.contains((x, y).into())
     }
 }
 
 /// Returns the width of the column with the step numbers and the mark of the selected event.
-pub fn gutter(view: &View) -> u16 {
+pub(crate) fn gutter(view: &View) -> u16 {
     let digits = view.log.len().max(100).ilog10() + 1;
     u16::try_from(digits).unwrap_or(u16::MAX).saturating_add(3)
 }
 
 /// The minimum distance between lanes. A short label fits in between.
-pub const SPACING_LEAST: u16 = 10;
+pub(crate) const SPACING_LEAST: u16 = 10;
 
 /// The maximum distance between lanes. Longer arrows are hard to follow.
 const SPACING_MOST: u16 = 24;

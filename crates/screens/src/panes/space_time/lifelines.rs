@@ -63,7 +63,7 @@ impl Down {
     }
 
     /// Whether a replica is down.
-    pub fn contains(self, replica: ReplicaId) -> bool {
+    fn contains(self, replica: ReplicaId) -> bool {
         self.replicas.contains(replica)
     }
 

@@ -14,7 +14,7 @@ use epaxos_core::observe::cluster_event::StepInput;
 
 /// Draws the messages of as many rows as fit, from the first visible one. Time runs down. A line
 /// leads from the row in which a message was sent to the row in which it arrived.
-pub fn render(frame: &mut Frame, area: Rect, diagram: &Diagram) {
+pub(crate) fn render(frame: &mut Frame, area: Rect, diagram: &Diagram) {
     let Diagram { rows: list, cx, lanes, .. } = diagram;
     let theme = cx.theme();
     let first = list.place().offset;

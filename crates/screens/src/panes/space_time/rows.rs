@@ -14,11 +14,11 @@ use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
-pub use crate::panes::space_time::lifelines::Down;
+pub(crate) use crate::panes::space_time::lifelines::Down;
 
 /// The size of an event in the diagram.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Zoom {
+pub(crate) enum Zoom {
     /// At most one character, so that hundreds of events are visible.
     Overview,
     /// One line.
@@ -32,7 +32,7 @@ pub enum Zoom {
 
 impl Zoom {
     /// Returns how many lines an event takes.
-    pub fn lines(self) -> usize {
+    pub(crate) fn lines(self) -> usize {
         match self {
             Self::Overview | Self::One => 1,
             Self::Two => 2,
@@ -42,7 +42,7 @@ impl Zoom {
 
     /// Returns the next larger size.
     #[must_use]
-    pub fn larger(self) -> Self {
+    pub(crate) fn larger(self) -> Self {
         match self {
             Self::Overview => Self::One,
             Self::One => Self::Two,
@@ -75,7 +75,7 @@ pub struct EventRow {
 
 /// A selectable item of the diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DiagramItem {
+pub(crate) enum DiagramItem {
     /// The row with this number, counted from the first row of the run.
     Row(u64),
     /// A message in flight.
@@ -84,7 +84,7 @@ pub enum DiagramItem {
 
 /// A selection to restore later.
 #[derive(Clone, Copy, Debug)]
-pub struct SavedSelection {
+pub(crate) struct SavedSelection {
     selected: DiagramItem,
     follow: bool,
 }
@@ -98,7 +98,6 @@ struct RowAnchors {
 
 /// The rows of the diagram and the selection.
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct SpaceTime {
     rows: VecDeque<EventRow>,
     /// How many rows were truncated.
@@ -174,30 +173,30 @@ impl SpaceTime {
     }
 
     /// Returns the displayed messages in flight.
-    pub fn flights(&self) -> &[MessageId] {
+    pub(crate) fn flights(&self) -> &[MessageId] {
         &self.flights
     }
 
     /// Returns the selected item.
-    pub fn selected_item(&self) -> DiagramItem {
+    pub(crate) fn selected_item(&self) -> DiagramItem {
         self.selected
     }
 
     /// Returns the selection, for [`SpaceTime::restore`].
-    pub fn selection(&self) -> SavedSelection {
+    pub(crate) fn selection(&self) -> SavedSelection {
         let Self { selected, follow, .. } = *self;
         SavedSelection { selected, follow }
     }
 
     /// Restores a selection.
-    pub fn restore(&mut self, selection: SavedSelection) {
+    pub(crate) fn restore(&mut self, selection: SavedSelection) {
         self.selected = selection.selected;
         self.follow = selection.follow;
         self.version = None;
     }
 
     /// Returns the selected row.
-    pub fn row(&self) -> Option<&EventRow> {
+    pub(crate) fn row(&self) -> Option<&EventRow> {
         match self.selected {
             DiagramItem::Row(number) => self.rows.get(self.index(number)?),
             DiagramItem::Flight(_) => None,
@@ -253,7 +252,7 @@ impl SpaceTime {
 
     /// Moves the selection. An upward move stops following; a move down to the last event resumes
     /// it.
-    pub fn move_by(&mut self, by: isize) {
+    pub(crate) fn move_by(&mut self, by: isize) {
         let length = self.rows.len() + self.flights.len();
         let mut place = self.place();
         // A jump to the end follows the last event first, and reaches the messages in flight from
@@ -265,7 +264,7 @@ impl SpaceTime {
     }
 
     /// Selects an item by its index in the list, for the user.
-    pub fn select(&mut self, index: usize) {
+    pub(crate) fn select(&mut self, index: usize) {
         self.hold();
         self.set_selected(index);
     }
@@ -276,7 +275,7 @@ impl SpaceTime {
     }
 
     /// Selects a message in flight, until the cluster continues.
-    pub fn select_flight(&mut self, id: MessageId) {
+    pub(crate) fn select_flight(&mut self, id: MessageId) {
         if let Some(flight_index) = self.flights.iter().position(|own| *own == id) {
             self.select(self.rows.len() + flight_index);
         }
@@ -284,7 +283,7 @@ impl SpaceTime {
 
     /// Selects the row of an entry, or the next row if the entry has none, until the cluster
     /// continues.
-    pub fn select_entry(&mut self, entry: EntryId) {
+    pub(crate) fn select_entry(&mut self, entry: EntryId) {
         let index = self.rows.partition_point(|row| row.entry < entry);
         let before = index.checked_sub(1).and_then(|before| self.rows.get(before));
         let folded = before.is_some_and(|row| row.also.contains(&entry));
@@ -292,7 +291,7 @@ impl SpaceTime {
     }
 
     /// Filters the diagram.
-    pub fn set_query(&mut self, query: Query) {
+    pub(crate) fn set_query(&mut self, query: Query) {
         if self.query != query {
             self.query = query;
             self.rescan();
@@ -305,7 +304,7 @@ impl SpaceTime {
     }
 
     /// Returns the replicas with hidden lanes.
-    pub fn hidden(&self) -> &BTreeSet<ReplicaId> {
+    pub(crate) fn hidden(&self) -> &BTreeSet<ReplicaId> {
         &self.hidden
     }
 
@@ -315,7 +314,7 @@ impl SpaceTime {
     }
 
     /// Hides the selected lane, unless it is the only visible one.
-    pub fn hide(&mut self, replicas: usize) {
+    pub(crate) fn hide(&mut self, replicas: usize) {
         let lanes = self.lanes(replicas);
         if let Some(replica) = lanes.get(self.lane.min(lanes.len().saturating_sub(1)))
             && lanes.len() > 1
@@ -326,7 +325,7 @@ impl SpaceTime {
     }
 
     /// Shows all lanes.
-    pub fn show_all(&mut self) {
+    pub(crate) fn show_all(&mut self) {
         if !self.hidden.is_empty() {
             self.hidden.clear();
             self.rescan();
@@ -334,18 +333,18 @@ impl SpaceTime {
     }
 
     /// Whether the deliveries of a broadcast share a row.
-    pub fn folds(&self) -> bool {
+    pub(crate) fn folds(&self) -> bool {
         self.folds
     }
 
     /// Turns shared rows for broadcasts on or off.
-    pub fn fold(&mut self) {
+    pub(crate) fn fold(&mut self) {
         self.folds = !self.folds;
         self.rescan();
     }
 
     /// Selects another lane.
-    pub fn go_to_lane(&mut self, by: isize, replicas: usize) {
+    pub(crate) fn go_to_lane(&mut self, by: isize, replicas: usize) {
         let last = self.lanes(replicas).len().saturating_sub(1);
         self.lane = self.lane.min(last).saturating_add_signed(by).min(last);
         self.lane_chosen_at = Some(self.selected);
@@ -363,7 +362,7 @@ impl SpaceTime {
     }
 
     /// Rebuilds the rows, after the view has switched to another cluster.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.rescan();
     }
 
@@ -385,32 +384,32 @@ impl SpaceTime {
     }
 
     /// Returns the size of an event.
-    pub fn zoom(&self) -> Zoom {
+    pub(crate) fn zoom(&self) -> Zoom {
         self.zoom.unwrap_or(self.default_zoom)
     }
 
     /// Enlarges or reduces the events.
-    pub fn zoom_by(&mut self, larger: bool) {
+    pub(crate) fn zoom_by(&mut self, larger: bool) {
         let zoom = self.zoom();
         self.zoom = Some(if larger { zoom.larger() } else { zoom.smaller() });
     }
 
     /// Resets the events to the default size.
-    pub fn reset_zoom(&mut self) {
+    pub(crate) fn reset_zoom(&mut self) {
         self.zoom = None;
     }
 
     /// Divides `height` lines below the heading. Returns how many lines show events, and how many
     /// show messages in flight. One line separates the two, and another one counts the messages
     /// that do not fit.
-    pub fn division(&self, height: usize) -> (usize, usize) {
+    pub(crate) fn division(&self, height: usize) -> (usize, usize) {
         let flights = self.in_flight.min(height / FLIGHTS_SHARE).min(self.flights.len());
         let more = usize::from(self.in_flight > flights);
         (height.saturating_sub(1 + flights + more), flights)
     }
 
     /// Returns how many events fit into a number of lines.
-    pub fn page(&self, lines: usize) -> usize {
+    pub(crate) fn page(&self, lines: usize) -> usize {
         match self.zoom() {
             Zoom::Overview => lines.saturating_mul(OVERVIEW_EVENTS),
             zoom => lines / zoom.lines(),
@@ -418,7 +417,7 @@ impl SpaceTime {
     }
 
     /// Updates the rows and the messages, and keeps the selection visible.
-    pub fn sync(&mut self, view: &View, height: usize, default_zoom: Zoom) {
+    pub(crate) fn sync(&mut self, view: &View, height: usize, default_zoom: Zoom) {
         self.default_zoom = default_zoom;
         // An earlier position may lack the only lanes that are not hidden.
         if view.ids().all(|id| self.hidden.contains(&id)) {
@@ -568,4 +567,4 @@ const FLIGHTS_MAX: usize = 1_000;
 const FLIGHTS_SHARE: usize = 4;
 
 /// How many events one line shows at the smallest size.
-pub const OVERVIEW_EVENTS: usize = 16;
+pub(crate) const OVERVIEW_EVENTS: usize = 16;

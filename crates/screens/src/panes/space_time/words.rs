@@ -11,7 +11,7 @@ use epaxos_protocol::message::{ChangeMessage, Envelope, Message, MessageKind};
 
 /// Returns the possible labels for the arrow of a message, the most detailed first. A label shows
 /// all attributes or none.
-pub fn labels(view: &View, envelope: &Envelope) -> Vec<String> {
+pub(crate) fn labels(view: &View, envelope: &Envelope) -> Vec<String> {
     let message = &envelope.message;
     let (kind, instance) = (message.kind(), message.instance());
     let attributes = message.change().map_or_else(|| text::attributes(message), content);
@@ -103,13 +103,13 @@ fn short_kind(view: &View, Envelope { message, epoch, .. }: &Envelope) -> &'stat
 }
 
 /// Returns the first text that fits into `columns`, or an empty one.
-pub fn fitting(texts: &[String], columns: usize) -> String {
+pub(crate) fn fitting(texts: &[String], columns: usize) -> String {
     texts.iter().find(|text| text::width(text) <= columns).cloned().unwrap_or_default()
 }
 
 /// Returns the outcome of an event as a short note, with or without attributes, and the phase that
 /// it led to.
-pub fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) {
+pub(crate) fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) {
     let mut parts: Vec<String> = Vec::new();
     let mut phase = None;
     let mut committed = None;

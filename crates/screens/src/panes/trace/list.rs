@@ -51,7 +51,7 @@ impl Following for TraceList {
 
 impl TraceList {
     /// Discards the matches, after a change of the filter or of the cluster.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.matches.clear();
         self.scanned = 0;
     }
@@ -67,7 +67,7 @@ impl TraceList {
     }
 
     /// Returns a displayed line.
-    pub fn line<'a>(&self, view: &'a View, index: usize) -> Option<&'a TraceLine> {
+    pub(crate) fn line<'a>(&self, view: &'a View, index: usize) -> Option<&'a TraceLine> {
         let index = if self.is_filtered() {
             let number = *self.matches.get(index)?;
             usize::try_from(number.checked_sub(view.trace_truncated())?).ok()?
@@ -83,7 +83,7 @@ impl TraceList {
     }
 
     /// Returns the position in the list of displayed lines.
-    pub fn place(&self, view: &View) -> ListState {
+    pub(crate) fn place(&self, view: &View) -> ListState {
         let last = self.len(view).saturating_sub(1);
         let index = |number: u64| {
             if self.is_filtered() {
@@ -97,7 +97,7 @@ impl TraceList {
 
     /// Moves the selection. An upward move stops following; a move down to the last line resumes
     /// it.
-    pub fn move_by(&mut self, view: &View, by: isize) {
+    pub(crate) fn move_by(&mut self, view: &View, by: isize) {
         let mut place = self.place(view);
         let length = self.len(view);
         place.go(by, length);
@@ -106,14 +106,14 @@ impl TraceList {
     }
 
     /// Selects a displayed line, for the user.
-    pub fn select(&mut self, view: &View, index: usize) {
+    pub(crate) fn select(&mut self, view: &View, index: usize) {
         let place = ListState::new(index, self.place(view).offset);
         self.hold();
         self.set_place(view, place);
     }
 
     /// Selects the first line of an entry or of a later one, until the cluster continues.
-    pub fn select_entry(&mut self, view: &View, entry: EntryId) {
+    pub(crate) fn select_entry(&mut self, view: &View, entry: EntryId) {
         let before = |line: &TraceLine| line.entry.id < entry;
         let index = if self.is_filtered() {
             let truncated = view.trace_truncated();
@@ -136,7 +136,7 @@ impl TraceList {
 
     /// Adds the new lines that match the filter, and removes truncated ones. `switches` is the
     /// number of switches between clusters so far.
-    pub fn scan(&mut self, view: &View, switches: u64) {
+    pub(crate) fn scan(&mut self, view: &View, switches: u64) {
         if self.switches != switches {
             self.switches = switches;
             self.reset();
@@ -158,7 +158,7 @@ impl TraceList {
     }
 
     /// Follows the latest line, and keeps the selection visible.
-    pub fn keep_in_view(&mut self, view: &View, height: usize) {
+    pub(crate) fn keep_in_view(&mut self, view: &View, height: usize) {
         let mut place = self.place(view);
         let length = self.len(view);
         if self.follow {

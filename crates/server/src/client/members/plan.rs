@@ -75,7 +75,7 @@ impl Goal {
 impl Target {
     /// Returns the members after the next change, or the present ones if the target needs none. `None` if the
     /// cluster no longer has the ID to replace.
-    pub fn next_members(&self, present: &[Member]) -> Option<Vec<Member>> {
+    pub(crate) fn next_members(&self, present: &[Member]) -> Option<Vec<Member>> {
         match self {
             Self::One(id, member) => {
                 let mut members = present.to_vec();
@@ -105,7 +105,7 @@ pub(super) fn newcomer_at<'a>(
 }
 
 /// Says that no replica waits to join with this ID.
-pub fn not_joining(survey: &Survey, id: ReplicaId) -> String {
+pub(crate) fn not_joining(survey: &Survey, id: ReplicaId) -> String {
     let failed = survey.of(id).find(|it| it.state.is_err());
     let cause = failed.map(|it| format!(" ({}: {})", it.address, absence(it)));
     format!("{}{}", Refusal::NotJoining(id), cause.unwrap_or_default())

@@ -36,7 +36,11 @@ pub(super) struct Quiescence {
 
 impl Quiescence {
     /// Adds our own proposals to a replica.
-    pub fn submit<'a>(&mut self, at: ReplicaId, requests: impl Iterator<Item = &'a RequestId>) {
+    pub(crate) fn submit<'a>(
+        &mut self,
+        at: ReplicaId,
+        requests: impl Iterator<Item = &'a RequestId>,
+    ) {
         for request in requests {
             self.unprocessed.insert(request.clone());
             self.open.insert(request.clone(), at);
@@ -44,7 +48,7 @@ impl Quiescence {
     }
 
     /// Processes an event.
-    pub fn record(&mut self, event: &ClusterEvent) {
+    pub(crate) fn record(&mut self, event: &ClusterEvent) {
         if let ClusterEvent::Throttled { replica, .. }
         | ClusterEvent::Reachability { replica, failure: Some(_) } = event
         {
@@ -120,7 +124,7 @@ impl Quiescence {
     /// Records the arrival of an answer to one of our proposals. Returns its position in the order
     /// in which the replicas sent the answers: each answer uses a separate call, and calls may
     /// overtake each other.
-    pub fn record_answer(&mut self, answer: &ProposalResult) -> u64 {
+    pub(crate) fn record_answer(&mut self, answer: &ProposalResult) -> u64 {
         let at = self.open.remove(&answer.request);
         if self.unprocessed.remove(&answer.request) {
             if answer.result.is_err() {
@@ -133,24 +137,24 @@ impl Quiescence {
     }
 
     /// Returns the number of our proposals that no replica has processed yet.
-    pub fn unprocessed(&self) -> usize {
+    pub(crate) fn unprocessed(&self) -> usize {
         self.unprocessed.len()
     }
 
     /// Returns whether each of these proposals was processed by a replica or has failed.
-    pub fn are_processed(&self, requests: &[RequestId]) -> bool {
+    pub(crate) fn are_processed(&self, requests: &[RequestId]) -> bool {
         !requests.iter().any(|it| self.unprocessed.contains(it) || self.unreported.contains_key(it))
     }
 
     /// Returns whether a proposal failed before any replica processed it, and so had no effect.
     /// Returns true only once per proposal.
-    pub fn take_rejected(&mut self, request: &RequestId) -> bool {
+    pub(crate) fn take_rejected(&mut self, request: &RequestId) -> bool {
         self.rejected.remove(request)
     }
 
     /// Returns whether nothing is pending. While the cluster is paused, delays do not end and do
     /// not count.
-    pub fn is_quiet(&self, in_flight: &InFlight, paused: bool) -> bool {
+    pub(crate) fn is_quiet(&self, in_flight: &InFlight, paused: bool) -> bool {
         in_flight.in_transit() == 0
             && (paused || in_flight.delayed() == 0)
             && self.unprocessed.is_empty()
@@ -159,7 +163,7 @@ impl Quiescence {
     }
 
     /// Describes the pending activity in words.
-    pub fn describe(&self, in_flight: &InFlight) -> String {
+    pub(crate) fn describe(&self, in_flight: &InFlight) -> String {
         let counts = [
             (in_flight.in_transit(), "message", "in transit"),
             (in_flight.delayed(), "message", "delayed"),

@@ -28,7 +28,7 @@ pub(super) enum LiveReplicas {
 }
 
 impl LiveReplicas {
-    pub fn config(&self) -> &ClusterConfig {
+    pub(crate) fn config(&self) -> &ClusterConfig {
         match self {
             Self::Embedded(cluster) => cluster.config(),
             Self::Remote(cluster) => cluster.config(),
@@ -36,7 +36,7 @@ impl LiveReplicas {
     }
 
     /// Returns the replicas that take operations, members or not.
-    pub fn ids(&self) -> ReplicaSet {
+    pub(crate) fn ids(&self) -> ReplicaSet {
         match self {
             Self::Embedded(cluster) => cluster.replicas().keys().copied().collect(),
             Self::Remote(cluster) => cluster.ids(),
@@ -44,7 +44,7 @@ impl LiveReplicas {
     }
 
     /// Returns a client of one of them. `None` if its address is invalid. Call this on a runtime.
-    pub fn connect(&self, replica: ReplicaId) -> Option<Connection> {
+    pub(crate) fn connect(&self, replica: ReplicaId) -> Option<Connection> {
         match self {
             Self::Embedded(cluster) => {
                 Connection::at_distance(cluster.endpoint(replica), Distance::SameProcess)
@@ -54,7 +54,7 @@ impl LiveReplicas {
     }
 
     /// Returns what a replica says about its members. `None` if the ID is unknown.
-    pub async fn member_state(
+    pub(crate) async fn member_state(
         &self,
         replica: ReplicaId,
     ) -> Option<Result<MemberState, MembersError>> {
@@ -66,7 +66,7 @@ impl LiveReplicas {
 
     /// Returns an error if this process must not change the cluster. The replicas also refuse the
     /// operations of such a monitor, but a proposal comes from a separate client.
-    pub fn check_access(&self, replica: ReplicaId) -> Result<(), ControlError> {
+    pub(crate) fn check_access(&self, replica: ReplicaId) -> Result<(), ControlError> {
         match self {
             Self::Remote(cluster) if cluster.is_read_only() => {
                 let reason = "this monitor is attached with --read-only".to_owned();
@@ -78,7 +78,7 @@ impl LiveReplicas {
 
     /// Executes an operation on a replica or its gate. Returns after the replica has reported all
     /// events of the operation.
-    pub async fn control(
+    pub(crate) async fn control(
         &self,
         replica: ReplicaId,
         operation: UserOperation,
@@ -90,7 +90,7 @@ impl LiveReplicas {
     }
 
     /// Returns the step that an input of the replica would cause now.
-    pub async fn preview(
+    pub(crate) async fn preview(
         &self,
         replica: ReplicaId,
         next: PendingInput,
@@ -105,7 +105,7 @@ impl LiveReplicas {
     }
 
     /// Returns a hash of the replica's state.
-    pub async fn fingerprint(&self, replica: ReplicaId) -> Result<u64, ControlError> {
+    pub(crate) async fn fingerprint(&self, replica: ReplicaId) -> Result<u64, ControlError> {
         let action = "report its state";
         match self {
             Self::Embedded(cluster) => {
@@ -117,7 +117,7 @@ impl LiveReplicas {
     }
 
     /// Sets the clocks of this process forward. Other processes keep theirs.
-    pub async fn advance_clocks(&self, time: Duration) {
+    pub(crate) async fn advance_clocks(&self, time: Duration) {
         let Self::Embedded(cluster) = self else { return };
         let operations = self.ids().iter().map(async |replica| {
             let now = read(cluster, replica, ControlOperation::Now, "tell the time").await?;
@@ -128,7 +128,7 @@ impl LiveReplicas {
     }
 
     /// Arms the breakpoints for the next command, which begins in a `paused` cluster or not.
-    pub fn arm_breakpoints(&self, paused: bool) {
+    pub(crate) fn arm_breakpoints(&self, paused: bool) {
         match self {
             Self::Embedded(cluster) => cluster.stop_signal().arm(paused),
             Self::Remote(cluster) => cluster.send_to_all(&UserOperation::ArmBreakpoints),
@@ -136,7 +136,7 @@ impl LiveReplicas {
     }
 
     /// Lets the replicas continue if a breakpoint has stopped them.
-    pub fn clear_breakpoint(&self) {
+    pub(crate) fn clear_breakpoint(&self) {
         match self {
             Self::Embedded(cluster) => cluster.stop_signal().clear(),
             Self::Remote(cluster) => cluster.send_to_all(&UserOperation::ClearBreakpoint),
@@ -145,7 +145,7 @@ impl LiveReplicas {
 
     /// Returns whether a breakpoint has stopped the replicas. For replicas in other processes, only
     /// their reports say so.
-    pub fn is_stopped(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         match self {
             Self::Embedded(cluster) => cluster.stop_signal().is_raised(),
             Self::Remote(_) => false,
@@ -153,7 +153,7 @@ impl LiveReplicas {
     }
 
     /// Tells the other monitors of a replica who has set its network conditions.
-    pub async fn report_change(&self, replica: ReplicaId, by: &Arc<str>) {
+    pub(crate) async fn report_change(&self, replica: ReplicaId, by: &Arc<str>) {
         // The sessions of a remote cluster do this themselves.
         if let Self::Embedded(cluster) = self {
             // A replica that has stopped has no monitors.
@@ -163,7 +163,7 @@ impl LiveReplicas {
 
     /// Stops the replicas of this process, or leaves those of others. These keep their conditions only
     /// if the monitor leaves on purpose.
-    pub async fn end(&self, on_purpose: bool) {
+    pub(crate) async fn end(&self, on_purpose: bool) {
         match self {
             Self::Embedded(cluster) => cluster.shutdown().await,
             Self::Remote(cluster) if on_purpose => cluster.leave().await,

@@ -33,7 +33,7 @@ impl<F: FnMut(&ClusterEvent, &View) + Send> EventCallback for F {}
 impl LiveSubscribers {
     /// Completes when the monitor has disconnected or the process must end. Waiting is pointless
     /// then.
-    pub async fn disconnected(&self) {
+    pub(crate) async fn disconnected(&self) {
         match &self.reports {
             Some(reports) => tokio::select! {
                 () = reports.closed() => {}
@@ -44,7 +44,7 @@ impl LiveSubscribers {
     }
 
     /// Returns whether the monitor has disconnected. Its reports are then irrelevant.
-    pub fn is_disconnected(&self) -> bool {
+    pub(crate) fn is_disconnected(&self) -> bool {
         self.reports.as_ref().is_some_and(mpsc::UnboundedSender::is_closed)
     }
 }

@@ -107,7 +107,7 @@ impl SessionState {
 
 impl MonitorConnection {
     /// Runs until the monitor drops the channel of requests.
-    pub async fn run(mut self) {
+    pub(crate) async fn run(mut self) {
         let mut last = None;
         loop {
             let (hello, address) = (self.hello.clone(), self.address.borrow_and_update().clone());

@@ -20,7 +20,7 @@ pub(super) struct FoundMembers {
 
 impl FoundMembers {
     /// Asks the configured replicas. Without news from them, the configuration counts.
-    pub async fn find(options: &AttachOptions) -> Result<Self, AttachError> {
+    pub(crate) async fn find(options: &AttachOptions) -> Result<Self, AttachError> {
         let AttachOptions { endpoints, credentials, .. } = options;
         let survey = Survey::take(&[endpoints], credentials.as_ref(), SURVEY_TIMEOUT).await;
         let latest = survey.latest().cloned();

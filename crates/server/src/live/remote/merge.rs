@@ -69,7 +69,7 @@ impl<T> MergedSession<T> {
 impl<T> Merge<T> {
     /// Creates a merge of this many sessions. Each is about to begin. Nothing waits for those of further IDs
     /// before they have begun.
-    pub fn new(replicas: usize) -> Self {
+    pub(crate) fn new(replicas: usize) -> Self {
         let session = |index| MergedSession {
             waiting: VecDeque::new(),
             blocked_since: None,
@@ -82,25 +82,25 @@ impl<T> Merge<T> {
     }
 
     /// Waits for the session with a process that an epoch has added.
-    pub fn expect(&mut self, id: ReplicaId, epoch: u64) {
+    pub(crate) fn expect(&mut self, id: ReplicaId, epoch: u64) {
         let session = &mut self.sessions[id.index()];
         (session.is_reporting, session.first_epoch) = (true, epoch);
     }
 
     /// Adds the next item of a session.
-    pub fn push(&mut self, from: ReplicaId, item: MergeItem<T>) {
+    pub(crate) fn push(&mut self, from: ReplicaId, item: MergeItem<T>) {
         let session = &mut self.sessions[from.index()];
         session.has_begun |= matches!(item, MergeItem::Begin);
         session.waiting.push_back(item);
     }
 
     /// Returns whether the state of a replica waits for its causes.
-    pub fn holds_a_state(&self) -> bool {
+    pub(crate) fn holds_a_state(&self) -> bool {
         self.sessions.iter().any(|it| matches!(it.waiting.front(), Some(MergeItem::Causes(_))))
     }
 
     /// Returns the replicas that report every step, and of which no item waits.
-    pub fn current(&self) -> ReplicaSet {
+    pub(crate) fn current(&self) -> ReplicaSet {
         let sessions = ReplicaId::all(REPLICAS_MAX).zip(&self.sessions);
         sessions
             .filter(|(_, it)| it.is_reporting && it.waiting.is_empty())
@@ -109,7 +109,7 @@ impl<T> Merge<T> {
     }
 
     /// Removes the next item that may follow all earlier ones.
-    pub fn next(&mut self, now: Instant) -> Option<MergeItem<T>> {
+    pub(crate) fn next(&mut self, now: Instant) -> Option<MergeItem<T>> {
         for index in 0..self.sessions.len() {
             let Some(first) = self.sessions[index].waiting.front() else { continue };
             let is_ready = self.is_ready(first);
@@ -136,7 +136,7 @@ impl<T> Merge<T> {
     }
 
     /// Returns when to call [`Merge::next`] again if nothing arrives before.
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         self.sessions
             .iter()
             .filter_map(|session| session.blocked_since)

@@ -34,7 +34,7 @@ pub(super) struct Overdue {
 
 impl Overdue {
     /// Records an event that the monitor receives.
-    pub fn record(&mut self, event: &ClusterEvent, now: Instant) {
+    pub(crate) fn record(&mut self, event: &ClusterEvent, now: Instant) {
         if let Some(Flight { envelope, sent, .. }) =
             message_of(event).and_then(|it| self.in_flight.get(it.id))
         {
@@ -52,13 +52,13 @@ impl Overdue {
     }
 
     /// Returns when to call [`Overdue::check`].
-    pub fn deadline(&self) -> Option<Instant> {
+    pub(crate) fn deadline(&self) -> Option<Instant> {
         self.next_check
     }
 
     /// Returns the old messages whose arrival can no longer be among the unread reports: a later message has
     /// overtaken them, or their receiver has nothing to report. `current` has the replicas that report every step.
-    pub fn check(&mut self, current: ReplicaSet, now: Instant) -> Vec<MessageId> {
+    pub(crate) fn check(&mut self, current: ReplicaSet, now: Instant) -> Vec<MessageId> {
         if self.next_check.take_if(|due| *due <= now).is_none() {
             return Vec::new();
         }

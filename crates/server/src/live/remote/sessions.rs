@@ -37,7 +37,7 @@ pub(super) struct OpenSession {
 
 impl Sessions {
     /// Prepares sessions that report to `items`. Call this on a runtime.
-    pub fn new(
+    pub(crate) fn new(
         options: AttachOptions,
         items: mpsc::UnboundedSender<(ReplicaId, SessionItem)>,
         backlog: Arc<Backlog>,
@@ -47,13 +47,13 @@ impl Sessions {
     }
 
     /// Returns the address of the session with an ID, or else the configured one.
-    pub fn address(&self, id: ReplicaId) -> Option<String> {
+    pub(crate) fn address(&self, id: ReplicaId) -> Option<String> {
         let open = self.open.get(&id).map(|session| session.address.borrow().clone());
         open.or_else(|| self.options.endpoints.get(id.index()).cloned())
     }
 
     /// Lets the session with an ID lead to its address in an epoch.
-    pub fn follow(&mut self, id: ReplicaId, address: &str, epoch: u64) {
+    pub(crate) fn follow(&mut self, id: ReplicaId, address: &str, epoch: u64) {
         if self.open.get(&id).is_none_or(|session| *session.address.borrow() != address) {
             // The merge ends together with the monitor.
             self.items.send((id, SessionItem::Expected(epoch))).ok();
@@ -62,7 +62,7 @@ impl Sessions {
     }
 
     /// Begins the session with an ID, or moves it to this address.
-    pub fn open(&mut self, id: ReplicaId, address: String, start: SessionStart) {
+    pub(crate) fn open(&mut self, id: ReplicaId, address: String, start: SessionStart) {
         if let Some(session) = self.open.get(&id) {
             session.address.send_if_modified(|old| std::mem::replace(old, address) != *old);
             return;

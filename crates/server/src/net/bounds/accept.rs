@@ -23,7 +23,7 @@ use crate::world::{self, Listener, Socket};
 /// Returns the connections that `listener` accepts and `bounds` admits. `name` identifies the
 /// listener in the log. If the clients use TLS, they cannot read why a connection is rejected before
 /// their handshake, so the server only closes it.
-pub fn incoming(
+pub(crate) fn incoming(
     listener: impl Into<Box<dyn Listener>>,
     bounds: Arc<Bounds>,
     name: String,
@@ -166,7 +166,7 @@ async fn read_until_call(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<()
 
 /// A connection that closes itself when it has been unused or stalled for too long.
 #[derive(Debug)]
-pub struct ServerConnection {
+pub(crate) struct ServerConnection {
     stream: Box<dyn Socket>,
     client: ConnectionHandle,
     /// Number of received bytes, counted only up to [`PREFACE_LEN`].

@@ -25,7 +25,7 @@ pub(super) enum CallKind {
 }
 
 impl CallKind {
-    pub fn of(path: &str) -> Self {
+    pub(crate) fn of(path: &str) -> Self {
         match path {
             "/epaxos.v1.Replica/ProposeStream" => Self::Stream,
             "/epaxos.v1.Replica/Dispatch" => Self::Dispatch,
@@ -37,7 +37,7 @@ impl CallKind {
 
     /// Returns the bytes that such a call occupies apart from its metadata and its charged messages.
     /// `None` for the few calls that clients must not displace.
-    pub fn weight(self) -> Option<usize> {
+    pub(crate) fn weight(self) -> Option<usize> {
         match self {
             Self::Unary => Some(CALL_WEIGHT),
             Self::Stream | Self::Auxiliary => Some(CALL_WEIGHT + FRAME_MAX as usize),
@@ -48,7 +48,7 @@ impl CallKind {
 
 /// An admitted call. It counts as open until all code that serves it has dropped its clone.
 #[derive(Clone, Debug)]
-pub struct AdmittedCall(Arc<CallState>);
+pub(crate) struct AdmittedCall(Arc<CallState>);
 
 #[derive(Debug)]
 struct CallState {
@@ -129,12 +129,12 @@ impl AdmittedCall {
     }
 
     /// Returns the connection of the call.
-    pub fn client(&self) -> &ConnectionHandle {
+    pub(crate) fn client(&self) -> &ConnectionHandle {
         &self.0.client
     }
 
     /// Releases the charge for the received message. The caller has charged another account for it.
-    pub fn settle(&self) {
+    pub(crate) fn settle(&self) {
         self.keep_until_settled(Vec::new());
     }
 
@@ -143,7 +143,7 @@ impl AdmittedCall {
     }
 
     /// Charges the answer of a unary call, before it is written and until the client has read it.
-    pub async fn answer(&self, bytes: usize) {
+    pub(crate) async fn answer(&self, bytes: usize) {
         if bytes > UNCHARGED_MAX {
             let charge = self.client().answers().take(bytes).await;
             drop(replace_charge(&self.0.answer, Some(charge)));
@@ -151,7 +151,7 @@ impl AdmittedCall {
     }
 
     /// Releases the charge for the answer, so that a stream can charge its next one.
-    pub fn release_answer(&self) {
+    pub(crate) fn release_answer(&self) {
         drop(replace_charge(&self.0.answer, None));
     }
 
@@ -178,7 +178,7 @@ fn replace_charge<T>(held: &Mutex<T>, charge: T) -> T {
 
 /// Maximum size of a message that is not charged, in bytes. Every call has that much overhead
 /// anyway.
-pub const UNCHARGED_MAX: usize = 1 << 10;
+pub(crate) const UNCHARGED_MAX: usize = 1 << 10;
 
 /// The bytes that a call occupies: its task, its stream, its buffer, and a message that is not charged.
 const CALL_WEIGHT: usize = 8 << 10;

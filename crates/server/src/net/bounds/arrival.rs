@@ -62,7 +62,7 @@ impl Drop for WindowClaim {
 }
 
 impl RequestBody {
-    pub fn new(body: Body, call: AdmittedCall) -> Self {
+    pub(crate) fn new(body: Body, call: AdmittedCall) -> Self {
         let (framing, rest, received, gate, charges, pieces, waiting) = Default::default();
         Self { body, call, framing, rest, received, gate, charges, pieces, waiting }
     }

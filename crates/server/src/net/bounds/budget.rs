@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 
 /// A limited number of bytes.
 #[derive(Debug)]
-pub struct Budget {
+pub(crate) struct Budget {
     /// Maximum number of bytes in use, without the reserve.
     limit: usize,
     state: Mutex<BudgetState>,
@@ -35,22 +35,22 @@ type Waiter = (usize, oneshot::Sender<Charge>);
 
 impl Budget {
     /// Returns a budget of `limit` bytes, with a reserve of half as many.
-    pub fn new(limit: usize) -> Arc<Self> {
+    pub(crate) fn new(limit: usize) -> Arc<Self> {
         Arc::new(Self { limit, state: Mutex::default() })
     }
 
     /// Returns the bytes in use.
-    pub fn taken(&self) -> usize {
+    pub(crate) fn taken(&self) -> usize {
         self.lock().taken
     }
 
     /// Returns the maximum number of bytes that were in use at the same time.
-    pub fn most(&self) -> usize {
+    pub(crate) fn most(&self) -> usize {
         self.lock().most
     }
 
     /// Returns whether more than half of the budget is in use.
-    pub fn is_scarce(&self) -> bool {
+    fn is_scarce(&self) -> bool {
         self.taken() > self.limit / 2
     }
 
@@ -90,7 +90,7 @@ impl Budget {
 
 /// The part of a budget that one connection uses. Its tasks get their charges in the order of their requests.
 #[derive(Clone, Debug)]
-pub struct Account(Arc<AccountState>);
+pub(crate) struct Account(Arc<AccountState>);
 
 /// `taken` and `is_waiting` change only under the lock of the budget.
 #[derive(Debug)]
@@ -105,7 +105,7 @@ struct AccountState {
 
 /// Bytes taken from an account. Dropping the charge returns them.
 #[derive(Debug)]
-pub struct Charge {
+pub(crate) struct Charge {
     account: Account,
     bytes: usize,
     /// Those of the bytes that count towards the budget.
@@ -149,7 +149,7 @@ impl Drop for Ticket {
 impl Account {
     /// Returns the account of one connection with a limit of `limit` bytes. Its charges also count
     /// towards `total`. `waits` counts how often a task has to wait.
-    pub fn new(limit: usize, total: Arc<Budget>, waits: Arc<AtomicU64>) -> Self {
+    pub(crate) fn new(limit: usize, total: Arc<Budget>, waits: Arc<AtomicU64>) -> Self {
         let (taken, is_waiting) = Default::default();
         Self(Arc::new(AccountState { limit, total, taken, is_waiting, waits }))
     }
@@ -173,12 +173,12 @@ impl Account {
     }
 
     /// Takes bytes if they fit now.
-    pub fn try_take(&self, bytes: usize) -> Option<Charge> {
+    pub(crate) fn try_take(&self, bytes: usize) -> Option<Charge> {
         self.take_or_queue(bytes, || false).ok()
     }
 
     /// Takes bytes, and waits until they fit.
-    pub async fn take(&self, bytes: usize) -> Charge {
+    pub(crate) async fn take(&self, bytes: usize) -> Charge {
         match self.take_or_queue(bytes, || true) {
             Ok(charge) => charge,
             Err(ticket) => ticket.expect("the task may wait").await,
@@ -212,13 +212,13 @@ impl Account {
     /// Takes bytes whether they fit or not, because the data already exists. Charges the total with
     /// no more than the rest of the connection's own limit. A connection in debt therefore waits
     /// itself, but does not make others wait.
-    pub fn force(&self, bytes: usize) -> Charge {
+    pub(crate) fn force(&self, bytes: usize) -> Charge {
         let mut state = self.0.total.lock();
         self.charge(&mut state, bytes, bytes.min(self.0.limit.saturating_sub(self.taken())))
     }
 
     /// Returns the bytes that the connection has taken, without those that it still waits for.
-    pub fn taken(&self) -> usize {
+    pub(crate) fn taken(&self) -> usize {
         self.0.taken.load(Ordering::Relaxed)
     }
 
@@ -228,7 +228,7 @@ impl Account {
     }
 
     /// Returns whether more than half of the budget of all connections is in use.
-    pub fn is_scarce(&self) -> bool {
+    pub(crate) fn is_scarce(&self) -> bool {
         self.0.total.is_scarce()
     }
 }

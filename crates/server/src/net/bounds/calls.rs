@@ -24,18 +24,18 @@ use crate::net::bounds::{Bounds, ConnectionHandle, Topic};
 use crate::net::conformance::{self, shorten_status};
 use crate::net::framing::StreamBody;
 
-pub use crate::net::bounds::admitted::{AdmittedCall, UNCHARGED_MAX};
+pub(crate) use crate::net::bounds::admitted::{AdmittedCall, UNCHARGED_MAX};
 
 /// A layer that admits the calls of a server. It adds an [`AdmittedCall`] to each request, as an
 /// extension, and a `StreamBody` to each stream of requests or messages.
 #[derive(Clone, Debug)]
-pub struct AdmissionLayer {
+pub(crate) struct AdmissionLayer {
     name: Arc<str>,
 }
 
 impl AdmissionLayer {
     /// Returns the layer. Its error messages contain the `name` of the server.
-    pub fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         Self { name: name.into() }
     }
 }
@@ -50,7 +50,7 @@ impl<S> Layer<S> for AdmissionLayer {
 
 /// The service of an [`AdmissionLayer`].
 #[derive(Clone, Debug)]
-pub struct AdmissionService<S> {
+pub(crate) struct AdmissionService<S> {
     inner: S,
     name: Arc<str>,
 }

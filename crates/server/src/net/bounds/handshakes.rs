@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 /// The handshakes in progress. Cheap to clone; clones share their state.
 #[derive(Clone, Debug, Default)]
-pub struct OpenHandshakes(Arc<Mutex<HandshakeList>>);
+pub(crate) struct OpenHandshakes(Arc<Mutex<HandshakeList>>);
 
 /// The handshakes in the order of their start, each with a token that ends it.
 #[derive(Debug, Default)]
@@ -18,7 +18,7 @@ struct HandshakeList {
 
 /// A handshake in progress. Dropping it records the end.
 #[derive(Debug)]
-pub struct OpenHandshake {
+pub(crate) struct OpenHandshake {
     all: OpenHandshakes,
     number: u64,
     /// Cancelled when a newer handshake takes the place of this one.
@@ -31,7 +31,7 @@ impl OpenHandshakes {
     }
 
     /// Starts a handshake. If `limit` handshakes are in progress, ends the oldest one.
-    pub fn start(&self, limit: usize) -> OpenHandshake {
+    pub(crate) fn start(&self, limit: usize) -> OpenHandshake {
         let displaced = CancellationToken::new();
         let mut list = self.list();
         if list.open.len() >= limit

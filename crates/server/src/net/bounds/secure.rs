@@ -27,7 +27,7 @@ enum HandshakeFailure {
 
 /// Completes the TLS handshake of a client, and records the identity of the client. Returns `None` if
 /// the client is rejected. `name` identifies the server to the client and in the log.
-pub async fn complete_handshake(
+pub(crate) async fn complete_handshake(
     stream: ServerConnection,
     credentials: &Credentials,
     name: &str,

@@ -28,12 +28,12 @@ pub(super) struct Turns {
 
 impl Turns {
     /// Records bytes that the connection has read.
-    pub fn count(&self, bytes: usize) {
+    pub(crate) fn count(&self, bytes: usize) {
         self.read.fetch_add(bytes, Ordering::Relaxed);
     }
 
     /// Returns whether the connection must wait for its next turn.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.read.load(Ordering::Relaxed) >= TURN_BYTES
     }
 
@@ -42,7 +42,7 @@ impl Turns {
     }
 
     /// Runs the task that reads the connection.
-    pub async fn read(&self, mut task: Pin<Box<impl Future<Output = ()>>>) {
+    pub(crate) async fn read(&self, mut task: Pin<Box<impl Future<Output = ()>>>) {
         poll_fn(|context| {
             if self.calls_wait() {
                 self.read.store(0, Ordering::Relaxed);
@@ -60,7 +60,7 @@ impl Turns {
     }
 
     /// Starts the task of a call on this connection.
-    pub fn start(self: &Arc<Self>, call: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn start(self: &Arc<Self>, call: impl Future<Output = ()> + Send + 'static) {
         let (turns, mut call) = (self.clone(), Box::pin(call));
         let mark = Arc::new(Mutex::new(Some(ReadyMark::new(&turns))));
         world::spawn(async move {

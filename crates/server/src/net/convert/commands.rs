@@ -17,7 +17,7 @@ use crate::net::wire::command::Client as WireClient;
 use epaxos_protocol::command::{Client, Command, Operation, RequestId};
 
 /// Encodes commands as the message `Batch`.
-pub fn encode_batch(commands: &[Command]) -> Bytes {
+pub(crate) fn encode_batch(commands: &[Command]) -> Bytes {
     let room = commands.iter().map(|command| COMMAND_BYTES + command.operation.size()).sum();
     let mut bytes = Vec::with_capacity(room);
     for command in commands {
@@ -27,7 +27,7 @@ pub fn encode_batch(commands: &[Command]) -> Bytes {
 }
 
 /// Makes a valid command from its client, its number and its operation.
-pub trait Validate:
+pub(crate) trait Validate:
     Fn(Option<WireClient>, u64, Unchecked) -> Result<Command, InvalidMessage> + Copy
 {
 }
@@ -38,7 +38,7 @@ impl<F> Validate for F where
 }
 
 /// Returns an error if a batch cannot have this number of commands.
-pub fn check_count(commands: usize) -> Result<(), InvalidMessage> {
+pub(crate) fn check_count(commands: usize) -> Result<(), InvalidMessage> {
     match commands {
         0 => Err(InvalidMessage::EmptyBatch),
         1..=BATCH_MAX => Ok(()),
@@ -47,16 +47,19 @@ pub fn check_count(commands: usize) -> Result<(), InvalidMessage> {
 }
 
 /// Decodes the message `Batch`.
-pub fn decode_batch(validate: impl Validate, bytes: &[u8]) -> Result<Vec<Command>, InvalidMessage> {
+pub(crate) fn decode_batch(
+    validate: impl Validate,
+    bytes: &[u8],
+) -> Result<Vec<Command>, InvalidMessage> {
     read_batch(validate, bytes).map_or_else(|| decode_any_batch(validate, bytes), Ok)
 }
 
 /// The identity, the number and the operation of a request, not validated yet.
-pub type RequestParts = (String, Option<u64>, Unchecked);
+pub(crate) type RequestParts = (String, Option<u64>, Unchecked);
 
 /// Decodes the message `ProposeRequest`.
 #[inline]
-pub fn decode_request(bytes: &[u8]) -> Result<RequestParts, DecodeError> {
+pub(crate) fn decode_request(bytes: &[u8]) -> Result<RequestParts, DecodeError> {
     read_request(bytes).map_or_else(|| decode_any_request(bytes), Ok)
 }
 

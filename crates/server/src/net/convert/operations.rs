@@ -15,10 +15,10 @@ use epaxos_protocol::command::{
 };
 
 /// A decoded operation. The lengths of its keys and values are not validated yet.
-pub type Unchecked = Result<Operation, InvalidMessage>;
+pub(crate) type Unchecked = Result<Operation, InvalidMessage>;
 
 /// Decodes an operation.
-pub fn read_operation(operation: Option<wire::Operation>) -> Unchecked {
+pub(crate) fn read_operation(operation: Option<wire::Operation>) -> Unchecked {
     Ok(match present(operation.and_then(|operation| operation.kind), "operation")? {
         Kind::Put(wire::Put { key, value }) => Operation::Put(key.into(), value[..].into()),
         Kind::Get(wire::Get { key }) => Operation::Get(key.into()),
@@ -45,7 +45,7 @@ pub(super) fn check_operation(operation: &Operation) -> Result<(), InvalidMessag
     }
 }
 
-pub fn check_bytes<'a>(
+pub(crate) fn check_bytes<'a>(
     operations: impl Iterator<Item = &'a Operation>,
 ) -> Result<(), InvalidMessage> {
     let bytes = operations.map(Operation::size).sum();

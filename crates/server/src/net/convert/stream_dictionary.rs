@@ -26,18 +26,18 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::space::Row;
 
 /// Maximum number of batches in a dictionary.
-pub const BATCHES: usize = 4096;
+const BATCHES: usize = 4096;
 
 /// Maximum total weight of a dictionary. The weight of a batch is the size of its keys and values
 /// in bytes, plus [`COMMAND_WEIGHT`] for each command and each part of a transaction. The newest
 /// batch stays whatever its weight.
-pub const WEIGHT: usize = 1 << 20;
+const WEIGHT: usize = 1 << 20;
 
 /// The same for a bulk stream.
 const BULK_WEIGHT: usize = 32 << 20;
 
 /// Weight of a command besides its key and its value.
-pub const COMMAND_WEIGHT: usize = 64;
+pub(crate) const COMMAND_WEIGHT: usize = 64;
 
 /// The last batches that a stream has sent in full, oldest first: the instance, what one end keeps
 /// of the commands, and the weight.
@@ -240,7 +240,7 @@ impl DictionaryDecoder {
 /// Returns the weight of a command: its keys and values, and a constant for itself and for each part
 /// of a transaction.
 #[inline]
-pub fn weigh_command(operation: &Operation) -> usize {
+pub(crate) fn weigh_command(operation: &Operation) -> usize {
     let parts = match operation {
         Operation::Transaction(it) => it.conditions().len() + it.operations().count(),
         _ => 0,

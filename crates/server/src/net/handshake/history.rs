@@ -19,16 +19,16 @@ use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Phase;
 
 /// Metadata key: the sender's roster, R0 first, with `-` for an unknown incarnation.
-pub const ROSTER: &str = "epaxos-roster";
+const ROSTER: &str = "epaxos-roster";
 
 /// Metadata key: the ID of the backup with which the sender's cluster began. Absent if it began empty.
-pub const ORIGIN: &str = "epaxos-origin";
+const ORIGIN: &str = "epaxos-origin";
 
 /// Metadata key: the last starts of the sender, oldest first. Absent without a data folder.
-pub const STARTS: &str = "epaxos-starts";
+const STARTS: &str = "epaxos-starts";
 
 /// Metadata key: the [`Footprint`] of the receiver at the sender.
-pub const FOOTPRINT: &str = "epaxos-footprint";
+const FOOTPRINT: &str = "epaxos-footprint";
 
 /// The incarnations of the founders of a cluster, as far as one replica knows. No change of the members
 /// alters it.
@@ -37,12 +37,12 @@ pub struct Roster(pub [Option<LogIncarnation>; REPLICAS_MAX]);
 
 impl Roster {
     /// Returns whether it names no founder, like that of a replica that waits to join.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.iter().all(Option::is_none)
     }
 
     /// Returns whether two rosters share a founder, and so belong to one cluster.
-    pub fn overlaps(&self, other: &Self) -> bool {
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
         self.0.iter().zip(other.0).any(|(own, other)| own.is_some() && *own == other)
     }
 
@@ -53,7 +53,7 @@ impl Roster {
 
     /// Returns whether two rosters belong to different clusters of `replicas`: they share no incarnation,
     /// and the loss of one replica's data does not explain that.
-    pub fn is_foreign_to(&self, other: &Self, replicas: usize) -> bool {
+    pub(crate) fn is_foreign_to(&self, other: &Self, replicas: usize) -> bool {
         let both = self.0.iter().zip(other.0).filter_map(|(own, other)| own.zip(other));
         let (equal, different): (Vec<_>, Vec<_>) = both.partition(|(own, other)| own == other);
         let is_majority = |roster: &Self| roster.0.iter().flatten().count() > replicas / 2;
@@ -84,19 +84,19 @@ impl Starts {
     }
 
     /// Returns whether the starts of a peer lack the known one, although they reach back to it.
-    pub fn is_missing_in(&self, peer: ReplicaId, theirs: &[u64]) -> bool {
+    pub(crate) fn is_missing_in(&self, peer: ReplicaId, theirs: &[u64]) -> bool {
         let known = self.peers.get(peer.index()).copied().unwrap_or_default();
         let reaches = theirs.first().is_some_and(|first| first >> u32::BITS <= known >> u32::BITS);
         reaches && !theirs.contains(&known)
     }
 
     /// Returns the incarnation to which the known start of a peer belongs.
-    pub fn holder(&self, peer: ReplicaId) -> epoch::Incarnation {
+    pub(crate) fn holder(&self, peer: ReplicaId) -> epoch::Incarnation {
         self.holders.get(peer.index()).copied().unwrap_or_default()
     }
 
     /// Records to which incarnation the known start of a peer belongs. Returns whether that is new.
-    pub fn set_holder(&mut self, peer: ReplicaId, holder: epoch::Incarnation) -> bool {
+    pub(crate) fn set_holder(&mut self, peer: ReplicaId, holder: epoch::Incarnation) -> bool {
         let is_new = self.holder(peer) != holder;
         if is_new {
             self.holders.resize(REPLICAS_MAX, epoch::Incarnation::FOUNDER);
@@ -106,7 +106,7 @@ impl Starts {
     }
 
     /// Records the last start of a peer. Returns whether it is new.
-    pub fn learn(&mut self, peer: ReplicaId, start: u64) -> bool {
+    pub(crate) fn learn(&mut self, peer: ReplicaId, start: u64) -> bool {
         self.peers.resize(REPLICAS_MAX, 0);
         std::mem::replace(&mut self.peers[peer.index()], start) != start
     }
@@ -180,7 +180,7 @@ impl Footprint {
 
 /// What a replica says about the past.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PeerHistory {
+pub(crate) struct PeerHistory {
     /// Its roster.
     pub roster: Roster,
     /// See [`ORIGIN`].
@@ -195,7 +195,7 @@ pub struct PeerHistory {
 
 impl PeerHistory {
     /// Writes the history of a replica in a cluster of `replicas` to metadata.
-    pub fn write(&self, replicas: usize, metadata: &mut MetadataMap) {
+    pub(crate) fn write(&self, replicas: usize, metadata: &mut MetadataMap) {
         let mut list = |key, words: Vec<String>| {
             if !words.is_empty() {
                 insert(metadata, key, &words.join(" "));
@@ -215,7 +215,7 @@ impl PeerHistory {
     }
 
     /// Reads a history from metadata. Each key may be absent.
-    pub fn parse(metadata: &MetadataMap) -> Result<Self, HelloError> {
+    pub(crate) fn parse(metadata: &MetadataMap) -> Result<Self, HelloError> {
         let entry = |word: &str| if word == "-" { Some(None) } else { word.parse().ok().map(Some) };
         let entries = list(metadata, ROSTER, "incarnations", REPLICAS_MAX, entry)?;
         let start = |word: &str| u64::from_str_radix(word, 16).ok();

@@ -7,10 +7,10 @@ use crate::net::handshake::{HelloError, insert, single_value};
 use epaxos_protocol::epoch::{Incarnation, Membership};
 
 /// Metadata key: the [`Place`] of the sender.
-pub const PLACE: &str = "epaxos-place";
+pub(crate) const PLACE: &str = "epaxos-place";
 
 /// Metadata key: the [`Place`] of the receiver to which its footprint belongs.
-pub const FOOTPRINT_PLACE: &str = "epaxos-footprint-place";
+pub(crate) const FOOTPRINT_PLACE: &str = "epaxos-footprint-place";
 
 /// Who a replica is, and how far it has come. The default is a founder in epoch 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,17 +23,17 @@ pub struct Place {
 
 impl Place {
     /// Returns the place of a replica with this state.
-    pub fn of(own: &Membership) -> Self {
+    pub(crate) fn of(own: &Membership) -> Self {
         Self { incarnation: own.incarnation, epoch: own.number() }
     }
 
     /// Whether the replica was a member of epoch 0.
-    pub fn is_founder(self) -> bool {
+    pub(crate) fn is_founder(self) -> bool {
         self.incarnation == Incarnation::FOUNDER
     }
 
     /// Whether the replica has never been in an epoch.
-    pub fn is_joining(self) -> bool {
+    pub(crate) fn is_joining(self) -> bool {
         !self.is_founder() && self.epoch == 0
     }
 

@@ -51,17 +51,17 @@ fn key(Envelope { epoch, message, .. }: &Envelope) -> (u64, Content) {
 }
 
 impl InTransit {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
 
     /// Returns whether a message takes longer than distance explains.
-    pub fn is_late(&self) -> bool {
+    pub(crate) fn is_late(&self) -> bool {
         self.messages.values().any(|tracked| tracked.age >= LATE_AGE)
     }
 
     /// Tracks a message for a stream. Returns `false` if a copy of it is in transit there.
-    pub fn insert(&mut self, envelope: &Envelope, stream: u64) -> bool {
+    pub(crate) fn insert(&mut self, envelope: &Envelope, stream: u64) -> bool {
         if self.receipt.is_none_or(|receipt| receipt.stream != stream) {
             return true;
         }
@@ -71,12 +71,12 @@ impl InTransit {
     }
 
     /// Forgets a message that the link has lost.
-    pub fn remove(&mut self, envelope: &Envelope) {
+    pub(crate) fn remove(&mut self, envelope: &Envelope) {
         self.messages.remove(&key(envelope));
     }
 
     /// Forgets the messages that have arrived, or may be lost.
-    pub fn acknowledge(&mut self, receipt: Option<Receipt>) {
+    pub(crate) fn acknowledge(&mut self, receipt: Option<Receipt>) {
         let before = std::mem::replace(&mut self.receipt, receipt);
         self.repeats = if before == receipt && !self.is_empty() { self.repeats + 1 } else { 0 };
         match before.zip(receipt) {

@@ -32,7 +32,7 @@ pub(super) struct StallDetector {
 }
 
 impl StallDetector {
-    pub fn record_progress(&self) {
+    pub(crate) fn record_progress(&self) {
         self.answers.store(0, Ordering::Relaxed);
     }
 
@@ -44,7 +44,7 @@ impl StallDetector {
     }
 
     /// Completes when the stream has stalled.
-    pub async fn stalled(&self) {
+    pub(crate) async fn stalled(&self) {
         self.stalled.notified().await;
     }
 }

@@ -70,14 +70,14 @@ impl Drop for QueueEnd {
 
 impl LinkQueue {
     /// Refuses further messages. The reader ends after the present ones.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         let mut state = self.lock();
         state.is_closed = true;
         wake_reader(state);
     }
 
     /// Takes the messages, and leaves those for which the queue has no room. `bytes` is their size.
-    pub fn push(&self, messages: &mut QueuedMessages, bytes: u64) {
+    pub(crate) fn push(&self, messages: &mut QueuedMessages, bytes: u64) {
         let mut state = self.lock();
         let is_empty = state.len == 0;
         if (is_empty || messages.len() == CHUNK) && state.has_room(messages.len(), bytes) {
@@ -94,7 +94,7 @@ impl LinkQueue {
     }
 
     /// Moves the oldest messages to the empty `taken`. It stays empty if the queue is finished.
-    pub fn poll_take(&self, context: &Context<'_>, taken: &mut QueuedMessages) -> Poll<()> {
+    pub(crate) fn poll_take(&self, context: &Context<'_>, taken: &mut QueuedMessages) -> Poll<()> {
         let mut state = self.lock();
         if state.len == 0 && !state.is_closed {
             state.reader = Some(context.waker().clone());
@@ -109,21 +109,21 @@ impl LinkQueue {
     }
 
     /// Removes all messages.
-    pub fn take_all(&self) -> QueuedMessages {
+    pub(crate) fn take_all(&self) -> QueuedMessages {
         let mut state = self.lock();
         (state.len, state.bytes) = (0, 0);
         state.chunks.drain(..).flat_map(|(chunk, _)| chunk).collect()
     }
 
     /// Returns whether the queue is closed and empty.
-    pub fn is_finished(&self) -> bool {
+    pub(crate) fn is_finished(&self) -> bool {
         let state = self.lock();
         state.is_closed && state.len == 0
     }
 
     /// Returns the size of all messages, in bytes.
     #[cfg(test)]
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.lock().bytes
     }
 

@@ -19,7 +19,7 @@ use crate::net::bounds::calls::UNCHARGED_MAX;
 use crate::net::wire;
 
 /// The answers of one stream. The transport takes them when it has room.
-pub struct Answers {
+pub(crate) struct Answers {
     stream: mpsc::UnboundedReceiver<StreamAnswer>,
     /// The next answers from `stream`, the last one first.
     taken: Vec<StreamAnswer>,

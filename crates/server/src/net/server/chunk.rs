@@ -36,7 +36,7 @@ pub(super) struct ChunkReader {
 }
 
 impl ChunkReader {
-    pub fn new(body: Body) -> Self {
+    pub(crate) fn new(body: Body) -> Self {
         Self {
             body: Some(body),
             splitter: MessageSplitter::default(),
@@ -48,7 +48,7 @@ impl ChunkReader {
     /// Waits for a message, and reads it together with all others that have already arrived, up to the
     /// size limit of a chunk or the first error. `read` decodes a message, adds it to the chunk, and
     /// returns its weight in bytes. Returns `None` if the stream has ended or broken.
-    pub async fn next<T>(
+    pub(crate) async fn next<T>(
         &mut self,
         mut read: impl FnMut(&[u8], &mut Vec<T>) -> Result<usize, ChunkError>,
     ) -> Option<StreamChunk<T>> {

@@ -30,7 +30,7 @@ use crate::world;
 /// Serves each connection with a clone of `service`, until `cancel`. Returns when all clients have
 /// left. With credentials and the name of the server, all connections use TLS. Each request carries
 /// the [`ConnectionHandle`] of its connection as an extension.
-pub async fn serve<S>(
+pub(crate) async fn serve<S>(
     connections: impl Stream<Item = ServerConnection>,
     secure: Option<(Credentials, Arc<str>)>,
     service: S,

@@ -17,7 +17,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// A client's request, with the responder for its answer.
 #[derive(Debug)]
-pub struct PendingRequest {
+pub(crate) struct PendingRequest {
     /// The request.
     pub request: ClientRequest,
     /// Sends the answer to the client.
@@ -26,7 +26,7 @@ pub struct PendingRequest {
 
 /// Sends the answer to one request. The client may have left in the meantime. If the responder is
 /// dropped without an answer, the client learns that the replica is down.
-pub struct Responder {
+pub(crate) struct Responder {
     replica: ReplicaId,
     /// The connection of the client, and the charge for all requests that arrived together with
     /// this one.
@@ -71,7 +71,7 @@ impl Responder {
     }
 
     /// Returns whether the client no longer waits.
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         match &self.channel {
             Some(AnswerChannel::Unary(sender)) => sender.is_closed(),
             Some(AnswerChannel::Stream { answers, .. }) => answers.is_closed(),
@@ -97,12 +97,12 @@ impl Responder {
     }
 
     /// Sends an error instead of an answer.
-    pub fn reject(&mut self, why: &str) {
+    pub(crate) fn reject(&mut self, why: &str) {
         self.fail(Status::unavailable(why));
     }
 
     /// Tells the client that this call has no effect, because the store is full.
-    pub fn reject_as_full(&mut self, why: &str) {
+    pub(crate) fn reject_as_full(&mut self, why: &str) {
         self.fail(Status::resource_exhausted(why));
     }
 

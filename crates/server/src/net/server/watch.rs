@@ -18,26 +18,26 @@ use epaxos_protocol::command::Key;
 use epaxos_protocol::node::WatchUpdate;
 
 /// The responses of a watch.
-pub type WatchResponses = BoxStream<'static, Result<wire::WatchResponse, Status>>;
+pub(crate) type WatchResponses = BoxStream<'static, Result<wire::WatchResponse, Status>>;
 
 /// An update, or why the watch has ended.
 type Offered = Result<WatchUpdate, Arc<str>>;
 
 /// A client that wants to watch a prefix.
 #[derive(Debug)]
-pub struct PendingWatch {
+pub(crate) struct PendingWatch {
     pub(super) prefix: Key,
     pub(super) answer: oneshot::Sender<Result<WatchReceiver, Status>>,
 }
 
 impl PendingWatch {
     /// Returns the prefix.
-    pub fn prefix(&self) -> &str {
+    pub(crate) fn prefix(&self) -> &str {
         &self.prefix
     }
 
     /// Opens the stream. It notifies `wake` when it has room again, or has ended.
-    pub fn accept(self, wake: Arc<Notify>) -> WatchSender {
+    pub(crate) fn accept(self, wake: Arc<Notify>) -> WatchSender {
         let (sender, updates) = mpsc::channel(1);
         let is_silent = Arc::<AtomicBool>::default();
         // If the client has left, this closes the stream.
@@ -46,21 +46,21 @@ impl PendingWatch {
     }
 
     /// Ends the call with an error.
-    pub fn refuse(self, status: Status) {
+    pub(crate) fn refuse(self, status: Status) {
         self.answer.send(Err(status)).ok();
     }
 }
 
 /// The event loop's end of a watch.
 #[derive(Debug)]
-pub struct WatchSender {
+pub(crate) struct WatchSender {
     sender: mpsc::Sender<Offered>,
     is_silent: Arc<AtomicBool>,
 }
 
 impl WatchSender {
     /// Sends the result of `next` if the stream has room. Returns whether the watch continues.
-    pub fn offer(&self, next: impl FnOnce() -> Option<Offered>) -> bool {
+    pub(crate) fn offer(&self, next: impl FnOnce() -> Option<Offered>) -> bool {
         match self.sender.try_reserve() {
             Ok(room) => next().is_none_or(|offered| {
                 let continues = offered.is_ok();

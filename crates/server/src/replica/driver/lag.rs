@@ -36,7 +36,7 @@ impl ProgressHistory {
     }
 
     /// Returns what every current replica must have by now.
-    pub fn settled(&self) -> Progress {
+    pub(crate) fn settled(&self) -> Progress {
         self.stored.front().copied().unwrap_or_default()
     }
 }

@@ -31,18 +31,18 @@ pub(super) struct Monitors {
 
 impl Monitors {
     /// Creates the record of a replica that starts with these conditions.
-    pub fn new(conditions: &NetworkConditions) -> Self {
+    pub(crate) fn new(conditions: &NetworkConditions) -> Self {
         let paused_by = conditions.paused.then(|| "--paused".into());
         Self { kept: conditions.clone(), paused_by, ..Self::default() }
     }
 
     /// Returns who has paused the replica, if it is paused.
-    pub fn paused_by(&self) -> Option<&Arc<str>> {
+    pub(crate) fn paused_by(&self) -> Option<&Arc<str>> {
         self.paused_by.as_ref()
     }
 
     /// Returns the monitor that has crashed the replica, if it is down for that reason.
-    pub fn crashed_by(&self) -> Option<&Arc<str>> {
+    pub(crate) fn crashed_by(&self) -> Option<&Arc<str>> {
         self.crashed_by.as_ref()
     }
 

@@ -24,7 +24,7 @@ use epaxos_protocol::time::Time;
 
 /// A control operation on a replica, from a user or a script.
 #[derive(Debug)]
-pub struct ControlRequest {
+pub(crate) struct ControlRequest {
     /// The operation.
     pub operation: ControlOperation,
     /// Receives the result, after the replica has reported all events of the operation.

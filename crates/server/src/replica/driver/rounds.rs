@@ -43,21 +43,21 @@ pub(super) struct Rounds {
 
 impl Rounds {
     /// Returns for how long the disk has finished no write.
-    pub fn disk_wait(&self) -> Duration {
+    pub(crate) fn disk_wait(&self) -> Duration {
         PROBE_INTERVAL * self.writing
     }
 
     /// Returns for how long the log has been sealed.
-    pub fn seal_wait(&self) -> Duration {
+    pub(crate) fn seal_wait(&self) -> Duration {
         PROBE_INTERVAL * self.sealed
     }
 
-    pub fn disk_hangs(&self) -> bool {
+    pub(crate) fn disk_hangs(&self) -> bool {
         self.disk_wait() >= DISK_WAIT_MAX
     }
 
     /// Returns what the replica has waited for so long that it does not count as ready.
-    pub fn overdue(&self) -> Option<String> {
+    pub(crate) fn overdue(&self) -> Option<String> {
         if self.seal_wait() >= SEAL_WAIT_MAX {
             return Some(
                 "the end of a membership change; 'epaxos-tui members' shows who is missing"

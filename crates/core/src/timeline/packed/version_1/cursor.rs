@@ -14,10 +14,10 @@ use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
 
 /// A value, or the reason why the bytes contain none.
-pub type Parsed<T> = Result<T, String>;
+pub(crate) type Parsed<T> = Result<T, String>;
 
 /// The bytes that are not read yet, and the elements that they may still have.
-pub struct PostcardCursor<'a>(&'a [u8], &'a mut Allowance);
+pub(crate) struct PostcardCursor<'a>(&'a [u8], &'a mut Allowance);
 
 impl<'a> PostcardCursor<'a> {
     /// Reads a value that takes all bytes.
@@ -32,7 +32,7 @@ impl<'a> PostcardCursor<'a> {
     }
 
     /// Reads a value that consists of types of the standard library. Each of its bytes may be an element.
-    pub fn plain<T: Deserialize<'a>>(&mut self) -> Parsed<T> {
+    pub(crate) fn plain<T: Deserialize<'a>>(&mut self) -> Parsed<T> {
         let allowed = &self.0[..self.0.len().min(self.1.elements)];
         let read = postcard::take_from_bytes(allowed);
         if allowed.len() < self.0.len() && matches!(read, Err(DeserializeUnexpectedEnd)) {
@@ -45,22 +45,25 @@ impl<'a> PostcardCursor<'a> {
     }
 
     /// Reads the index of one of `count` variants.
-    pub fn variant(&mut self, count: usize) -> Parsed<usize> {
+    pub(crate) fn variant(&mut self, count: usize) -> Parsed<usize> {
         let index = self.plain()?;
         if index < count { Ok(index) } else { Err(format!("variant {index} is unknown")) }
     }
 
     /// Reads a variant without fields.
-    pub fn one_of<T: Copy>(&mut self, variants: &[T]) -> Parsed<T> {
+    pub(crate) fn one_of<T: Copy>(&mut self, variants: &[T]) -> Parsed<T> {
         self.variant(variants.len()).map(|index| variants[index])
     }
 
-    pub fn option<T>(&mut self, read: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<Option<T>> {
+    pub(crate) fn option<T>(
+        &mut self,
+        read: impl FnOnce(&mut Self) -> Parsed<T>,
+    ) -> Parsed<Option<T>> {
         self.plain::<bool>()?.then(|| read(self)).transpose()
     }
 
     /// Reads a sequence, a set or a map. Each item takes at least one byte.
-    pub fn list<T, C: FromIterator<T>>(
+    pub(crate) fn list<T, C: FromIterator<T>>(
         &mut self,
         mut read: impl FnMut(&mut Self) -> Parsed<T>,
     ) -> Parsed<C> {
@@ -68,45 +71,45 @@ impl<'a> PostcardCursor<'a> {
     }
 
     /// Reads a sequence, and discards it.
-    pub fn skip<T>(&mut self, mut read: impl FnMut(&mut Self) -> Parsed<T>) -> Parsed<()> {
+    pub(crate) fn skip<T>(&mut self, mut read: impl FnMut(&mut Self) -> Parsed<T>) -> Parsed<()> {
         self.list(|cursor| read(cursor).map(drop))
     }
 
-    pub fn time(&mut self) -> Parsed<Time> {
+    pub(crate) fn time(&mut self) -> Parsed<Time> {
         self.plain().map(Time)
     }
 
-    pub fn duration(&mut self) -> Parsed<Duration> {
+    pub(crate) fn duration(&mut self) -> Parsed<Duration> {
         self.plain()
     }
 
-    pub fn replica(&mut self) -> Parsed<ReplicaId> {
+    pub(crate) fn replica(&mut self) -> Parsed<ReplicaId> {
         self.plain().map(ReplicaId)
     }
 
-    pub fn replicas(&mut self) -> Parsed<ReplicaSet> {
+    pub(crate) fn replicas(&mut self) -> Parsed<ReplicaSet> {
         let bits: u16 = self.plain()?;
         Ok((0..16).filter(|id| bits >> id & 1 == 1).map(ReplicaId).collect())
     }
 
-    pub fn id(&mut self) -> Parsed<InstanceId> {
+    pub(crate) fn id(&mut self) -> Parsed<InstanceId> {
         Ok(InstanceId { replica: self.replica()?, slot: self.plain()? })
     }
 
-    pub fn ballot(&mut self) -> Parsed<Ballot> {
+    pub(crate) fn ballot(&mut self) -> Parsed<Ballot> {
         Ok(Ballot { round: self.plain()?, replica: self.replica()? })
     }
 
-    pub fn prefixes(&mut self) -> Parsed<Dependencies> {
+    pub(crate) fn prefixes(&mut self) -> Parsed<Dependencies> {
         let prefixes: [u64; 9] = self.plain()?;
         Ok(Dependencies::from_prefixes(|row| prefixes[row.index()], prefixes.len()))
     }
 
-    pub fn attributes(&mut self) -> Parsed<Attributes> {
+    pub(crate) fn attributes(&mut self) -> Parsed<Attributes> {
         Ok(Attributes { seq: self.plain()?, deps: self.prefixes()? })
     }
 
-    pub fn phase(&mut self) -> Parsed<Phase> {
+    pub(crate) fn phase(&mut self) -> Parsed<Phase> {
         self.one_of(&[
             Phase::Initial,
             Phase::PreAccepted,
@@ -116,22 +119,22 @@ impl<'a> PostcardCursor<'a> {
         ])
     }
 
-    pub fn path(&mut self) -> Parsed<Path> {
+    pub(crate) fn path(&mut self) -> Parsed<Path> {
         self.one_of(&[Path::Fast, Path::Slow, Path::Recovery])
     }
 
-    pub fn key(&mut self) -> Parsed<Key> {
+    pub(crate) fn key(&mut self) -> Parsed<Key> {
         self.plain::<&str>().map(Key::from)
     }
 
-    pub fn value(&mut self) -> Parsed<Value> {
+    pub(crate) fn value(&mut self) -> Parsed<Value> {
         // Its bytes are no elements.
         let length = self.plain()?;
         let bytes = self.0.split_off(..length);
         bytes.map(Value::from).ok_or_else(|| DeserializeUnexpectedEnd.to_string())
     }
 
-    pub fn operation(&mut self) -> Parsed<Operation> {
+    pub(crate) fn operation(&mut self) -> Parsed<Operation> {
         Ok(match self.variant(3)? {
             0 => Operation::Put(self.key()?, self.value()?),
             1 => Operation::Get(self.key()?),
@@ -139,7 +142,7 @@ impl<'a> PostcardCursor<'a> {
         })
     }
 
-    pub fn command(&mut self) -> Parsed<Command> {
+    pub(crate) fn command(&mut self) -> Parsed<Command> {
         let client = match self.variant(2)? {
             0 => Client::Named(self.plain::<&str>()?.into()),
             _ => Client::Anonymous(self.replica()?),
@@ -148,14 +151,14 @@ impl<'a> PostcardCursor<'a> {
         Ok(Command { request, operation: self.operation()? })
     }
 
-    pub fn payload(&mut self) -> Parsed<Payload> {
+    pub(crate) fn payload(&mut self) -> Parsed<Payload> {
         Ok(match self.variant(2)? {
             0 => Payload::Noop,
             _ => Payload::Commands(self.list(Self::command)?),
         })
     }
 
-    pub fn proposal(&mut self) -> Parsed<Proposal> {
+    pub(crate) fn proposal(&mut self) -> Parsed<Proposal> {
         Ok(Proposal { payload: self.payload()?, attributes: self.attributes()? })
     }
 }

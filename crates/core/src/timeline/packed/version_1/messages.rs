@@ -10,7 +10,7 @@ use epaxos_protocol::message::{
 use epaxos_protocol::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
 
 impl PostcardCursor<'_> {
-    pub fn envelope(&mut self) -> Parsed<Envelope> {
+    pub(crate) fn envelope(&mut self) -> Parsed<Envelope> {
         let id = MessageId { sender: self.replica()?, number: self.plain()?, copy: self.plain()? };
         let to = self.replica()?;
         let message = match self.variant(16)? {
@@ -83,7 +83,7 @@ impl PostcardCursor<'_> {
         })
     }
 
-    pub fn recover_reply(&mut self) -> Parsed<RecoverReply> {
+    pub(crate) fn recover_reply(&mut self) -> Parsed<RecoverReply> {
         Ok(RecoverReply {
             instance: self.id()?,
             ballot: self.ballot()?,
@@ -95,7 +95,7 @@ impl PostcardCursor<'_> {
         })
     }
 
-    pub fn snapshot_content(&mut self) -> Parsed<SnapshotContent> {
+    pub(crate) fn snapshot_content(&mut self) -> Parsed<SnapshotContent> {
         let progress = |it: &mut Self| {
             Ok(SnapshotProgress {
                 truncated: it.prefixes()?,
@@ -110,7 +110,7 @@ impl PostcardCursor<'_> {
         })
     }
 
-    pub fn stored_writes(&mut self) -> Parsed<StoredWrites> {
+    pub(crate) fn stored_writes(&mut self) -> Parsed<StoredWrites> {
         Ok(StoredWrites {
             key: self.key()?,
             recent: self.list(Self::recent_write)?,
@@ -120,12 +120,12 @@ impl PostcardCursor<'_> {
         })
     }
 
-    pub fn recent_write(&mut self) -> Parsed<RecentWrite> {
+    pub(crate) fn recent_write(&mut self) -> Parsed<RecentWrite> {
         let (client, number, digest): (&str, _, _) = self.plain()?;
         Ok(RecentWrite { client: client.into(), number, digest, result: None })
     }
 
-    pub fn client_numbers(&mut self) -> Parsed<ClientNumbers> {
+    pub(crate) fn client_numbers(&mut self) -> Parsed<ClientNumbers> {
         let (client, ranges, since): (&str, _, _) = self.plain()?;
         Ok(ClientNumbers { client: client.into(), ranges, since })
     }

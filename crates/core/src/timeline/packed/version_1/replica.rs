@@ -36,7 +36,7 @@ type AccessList = (u8, Vec<(u64, u32, u32)>, usize);
 type PlainRowWaiters = (Vec<(u64, (u64, PlainId), u32)>, Vec<(u64, PlainId)>, u64);
 
 impl PostcardCursor<'_> {
-    pub fn host(&mut self) -> Parsed<Restartable<Store>> {
+    pub(crate) fn host(&mut self) -> Parsed<Restartable<Store>> {
         let options = self.options()?;
         let image = if self.variant(2)? == 0 {
             self.running_replica()?
@@ -113,7 +113,7 @@ impl PostcardCursor<'_> {
         Ok(instance)
     }
 
-    pub fn durable(&mut self) -> Parsed<ReplicaImage> {
+    pub(crate) fn durable(&mut self) -> Parsed<ReplicaImage> {
         let (instances, next_slot) = (self.rows(Self::instance)?, self.plain()?);
         let progress = LogProgress {
             membership: None,
@@ -135,7 +135,7 @@ impl PostcardCursor<'_> {
         })
     }
 
-    pub fn store(&mut self) -> Parsed<StoreImage> {
+    pub(crate) fn store(&mut self) -> Parsed<StoreImage> {
         let (mut store, _) = self.store_and_requests()?;
         store.contents.executed = self.plain()?;
         Ok(store)

@@ -52,16 +52,16 @@ impl OpenSweep {
     }
 
     /// Returns whether a number is known to become a swept one.
-    pub fn will_add(&self, client: &Arc<str>, number: u64) -> bool {
+    pub(crate) fn will_add(&self, client: &Arc<str>, number: u64) -> bool {
         self.may_add(client, number) && self.dropped.has_single(client, number)
     }
 
     /// Returns at least the highest number that will be swept in the group of a client.
-    pub fn highest(&self, client: &str) -> Option<u64> {
+    pub(crate) fn highest(&self, client: &str) -> Option<u64> {
         self.ceilings.highest(client)
     }
 
-    pub fn dropped_numbers(&self) -> usize {
+    pub(crate) fn dropped_numbers(&self) -> usize {
         self.dropped.len()
     }
 }

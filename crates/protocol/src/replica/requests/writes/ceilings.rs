@@ -23,7 +23,7 @@ struct GroupCeilings {
 }
 
 impl Ceilings {
-    pub fn raise(&mut self, client: &Arc<str>, number: u64) {
+    fn raise(&mut self, client: &Arc<str>, number: u64) {
         let new = || GroupCeilings { highest: 0, clients: Some(BTreeMap::new()) };
         let group = self.0.entry(group(client)).or_insert_with(new);
         group.highest = group.highest.max(number);
@@ -38,7 +38,7 @@ impl Ceilings {
     }
 
     /// Covers the numbers of a record if it has a mark or a watermark. No other record loses any.
-    pub fn cover(&mut self, writes: &Writes) {
+    pub(crate) fn cover(&mut self, writes: &Writes) {
         if writes.is_marked || writes.watermark.is_some() {
             writes.recent.iter().for_each(|write| self.raise(&write.client, write.number));
             writes.older.iter().for_each(|older| self.cover_older(older));
@@ -46,7 +46,7 @@ impl Ceilings {
     }
 
     /// Covers the write that one more would push out of the recent ones. It would thereby pass a watermark.
-    pub fn cover_oldest(&mut self, writes: &Writes, thresholds: &Thresholds) {
+    pub(crate) fn cover_oldest(&mut self, writes: &Writes, thresholds: &Thresholds) {
         if writes.watermark.is_some()
             && writes.recent.len() as u64 == thresholds[Threshold::RememberedWrites]
             && let Some(oldest) = writes.recent.front()
@@ -62,7 +62,7 @@ impl Ceilings {
     }
 
     /// Returns whether the next sweep or compaction may add this number to the swept ones.
-    pub fn covers(&self, client: &str, number: u64, thresholds: &Thresholds) -> bool {
+    pub(crate) fn covers(&self, client: &str, number: u64, thresholds: &Thresholds) -> bool {
         let Some(group) = self.0.get(&group(client)) else { return false };
         match &group.clients {
             Some(clients) if clients.len() as u64 <= thresholds[Threshold::RememberedClients] => {
@@ -74,7 +74,7 @@ impl Ceilings {
     }
 
     /// Returns the bound of the whole group of a client.
-    pub fn highest(&self, client: &str) -> Option<u64> {
+    pub(crate) fn highest(&self, client: &str) -> Option<u64> {
         self.0.get(&group(client)).map(|group| group.highest)
     }
 }

@@ -18,7 +18,7 @@ pub(in crate::replica::requests) struct DroppedNumbers {
 
 impl DroppedNumbers {
     /// Adds all numbers of a record, which has no floor. Sorts them once there are `run_length`.
-    pub fn add(&mut self, Writes { recent, older, .. }: Writes, run_length: usize) {
+    pub(crate) fn add(&mut self, Writes { recent, older, .. }: Writes, run_length: usize) {
         let singles = recent.into_iter().map(|write| ((write.number, write.number), write.client));
         self.unsorted.extend(singles);
         for (client, used) in older.into_iter().flat_map(|older| older.clients) {
@@ -40,7 +40,7 @@ impl DroppedNumbers {
     }
 
     /// Removes the lowest range. No record may be added after this.
-    pub fn pop_lowest(&mut self) -> Option<UsedRange> {
+    pub(crate) fn pop_lowest(&mut self) -> Option<UsedRange> {
         self.end_run();
         let ((lowest, index), mut rest) = self.runs.pop_first()?;
         if let Some(next) = rest.pop() {
@@ -50,7 +50,7 @@ impl DroppedNumbers {
     }
 
     /// Returns whether a number is among them as a range of its own, as that of each recent write is.
-    pub fn has_single(&self, client: &Arc<str>, number: u64) -> bool {
+    pub(crate) fn has_single(&self, client: &Arc<str>, number: u64) -> bool {
         let wanted = ((number, number), client.clone());
         self.unsorted.contains(&wanted)
             || self.runs.iter().any(|((lowest, _), rest)| {
@@ -58,7 +58,7 @@ impl DroppedNumbers {
             })
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.unsorted.len() + self.runs.values().map(|rest| 1 + rest.len()).sum::<usize>()
     }
 }

@@ -17,27 +17,27 @@ use crate::thresholds::Thresholds;
 pub(in crate::replica::requests) struct Swept(BTreeMap<u8, Older>);
 
 impl Swept {
-    pub fn is_empty(&self) -> bool {
+    fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub fn may_contain(&self, client: &str, number: u64) -> bool {
+    pub(crate) fn may_contain(&self, client: &str, number: u64) -> bool {
         !self.is_empty()
             && self.0.get(&group(client)).is_some_and(|it| it.may_contain(client, number))
     }
 
     /// Returns the highest number in the group of a client.
-    pub fn highest(&self, client: &str) -> Option<u64> {
+    pub(crate) fn highest(&self, client: &str) -> Option<u64> {
         self.0.get(&group(client))?.highest()
     }
 
     /// Adds a range. A sweep adds all its ranges in ascending order, and then trims all groups.
-    pub fn insert(&mut self, (range, client): UsedRange, thresholds: &Thresholds) {
+    pub(crate) fn insert(&mut self, (range, client): UsedRange, thresholds: &Thresholds) {
         self.0.entry(group(&client)).or_default().insert(client, range, thresholds);
     }
 
     /// Drops the excess clients of one group. Returns how many clients it had, or `None` if no group has too many.
-    pub fn trim_one_group(&mut self, thresholds: &Thresholds) -> Option<usize> {
+    pub(crate) fn trim_one_group(&mut self, thresholds: &Thresholds) -> Option<usize> {
         let group = self.0.values_mut().find(|group| group.excess(thresholds) > 0)?;
         // The floor applies to all keys. One client with huge numbers must not raise it for all others.
         let clients = group.clients.iter().map(|(name, it)| (it.numbers.highest(), name.clone()));
@@ -50,14 +50,14 @@ impl Swept {
     }
 
     /// Returns bounds that cover these numbers.
-    pub fn ceilings(&self) -> Ceilings {
+    pub(crate) fn ceilings(&self) -> Ceilings {
         let mut ceilings = Ceilings::default();
         self.0.values().for_each(|group| ceilings.cover_older(group));
         ceilings
     }
 
     /// Returns each group as a [record of the empty key](StoredWrites::is_swept).
-    pub fn to_stored(&self) -> impl Iterator<Item = StoredWrites> {
+    pub(crate) fn to_stored(&self) -> impl Iterator<Item = StoredWrites> {
         self.0.values().map(|older| {
             let writes = Writes { older: Some(Box::new(older.clone())), ..Writes::default() };
             writes.to_stored(&Key::default())
@@ -65,7 +65,7 @@ impl Swept {
     }
 
     /// Takes over a result of [`Swept::to_stored`]. `None` if it is invalid.
-    pub fn restore(&mut self, stored: StoredWrites) -> Option<()> {
+    pub(crate) fn restore(&mut self, stored: StoredWrites) -> Option<()> {
         let group = group(&stored.older.first()?.client);
         self.0.insert(group, *Writes::from_stored(stored)?.older?);
         Some(())
