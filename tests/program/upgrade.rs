@@ -1,8 +1,7 @@
-//! A cluster of an earlier release is upgraded one replica at a time, while clients write and read.
+//! A cluster of an earlier release is upgraded one replica at a time and rolled back, while clients write and read.
 
 #![expect(clippy::disallowed_methods, reason = "lets clients work for real times")]
 
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -21,18 +20,11 @@ const STAGE: Duration = Duration::from_secs(5);
 /// `EARLIER=PROGRAM cargo test --test program -- --ignored --nocapture upgrade`
 #[test]
 #[ignore = "needs the program of an earlier release"]
-fn a_rolling_upgrade_keeps_the_history_linearizable() {
+fn a_rolling_upgrade_and_its_rollback_keep_the_history_linearizable() {
     assert!(std::env::var_os("EARLIER").is_some(), "EARLIER must name the program");
     for replicas in [3, 5] {
         upgrade(replicas);
     }
-}
-
-/// Returns whether the earlier program has all present features.
-fn has_all_features() -> bool {
-    let version = Command::new(std::env::var_os("EARLIER").unwrap()).arg("--version").output();
-    let version = String::from_utf8(version.unwrap().stdout).unwrap();
-    ["51a4c922", "150a180c", "db6a8805"].iter().any(|release| version.contains(release))
 }
 
 fn upgrade(replicas: usize) {
@@ -42,9 +34,10 @@ fn upgrade(replicas: usize) {
     let options = ["--gossip-every", "50", "--retain", "20", "--max-lag", "500"];
     let arguments = [&["--data", data.to_str().unwrap()], &options[..]].concat();
     let arguments: Vec<_> = arguments.iter().map(AsRef::as_ref).collect();
+    let config = cluster.config.clone();
+    let start_earlier = |id| Process::start_with(&earlier, id, &config, &arguments);
     for id in 0..replicas {
-        cluster.processes[id] =
-            Some(Process::start_with(&earlier, id, &cluster.config, &arguments));
+        cluster.processes[id] = Some(start_earlier(id));
     }
     let runtime = Runtime::new().unwrap();
     let _runtime = runtime.enter();
@@ -60,15 +53,23 @@ fn upgrade(replicas: usize) {
     let clients: Vec<_> = clients.collect();
 
     let mut stages = vec![Duration::ZERO];
-    for id in 0..replicas {
-        std::thread::sleep(STAGE);
-        stages.push(start.elapsed());
-        if id == 1 {
-            cluster.kill(id);
-        } else {
-            cluster.stop(id);
+    for is_rollback in [false, true] {
+        for id in 0..replicas {
+            std::thread::sleep(STAGE);
+            stages.push(start.elapsed());
+            let log = cluster.processes[id].as_ref().unwrap().stderr();
+            assert!(!log.contains("rejects") && !log.contains("earlier release"), "{log}");
+            if id == 1 {
+                cluster.kill(id);
+            } else {
+                cluster.stop(id);
+            }
+            cluster.processes[id] = Some(if is_rollback {
+                start_earlier(id)
+            } else {
+                Process::durable_with(id, &config, &data, &options)
+            });
         }
-        cluster.processes[id] = Some(Process::durable_with(id, &cluster.config, &data, &options));
     }
     std::thread::sleep(STAGE);
     stages.push(start.elapsed());
@@ -78,20 +79,21 @@ fn upgrade(replicas: usize) {
         history.entry(key).or_default().extend(calls);
     }
     (0..replicas).for_each(|id| drop(cluster.answer(id, &["get", "key-0"])));
-    let log = cluster.processes[0].as_ref().unwrap().stderr();
-    assert_eq!(log.contains("R1 runs an earlier release"), !has_all_features(), "{log}");
-    assert!(!log.contains("rejects"), "{log}");
     cluster.kill_all();
     assert!(cluster.verify().1);
+    check(&history, &stages);
+}
 
+/// Checks that clients got answers between any two restarts, and that the history is linearizable.
+fn check(history: &History, stages: &[Duration]) {
     let answers = || history.values().flatten().filter_map(|call| call.answer.as_ref());
-    for (upgraded, stage) in stages.windows(2).enumerate() {
+    for (restarts, stage) in stages.windows(2).enumerate() {
         let is_within = |time| (stage[0]..stage[1]).contains(&Duration::from_nanos(time));
         let answered = answers().filter(|(time, _)| is_within(*time)).count();
-        println!("{upgraded} of {replicas} upgraded: {answered} answers");
+        println!("after {restarts} restarts: {answered} answers");
         assert!(answered > 20);
     }
-    for (key, calls) in &history {
+    for (key, calls) in history {
         assert_eq!(verdict(calls), OrderVerdict::Holds, "the history of key-{key}");
     }
 }
