@@ -245,13 +245,14 @@ fn the_glossary_finds_each_term_that_the_protocol_defines() {
 #[test]
 fn only_the_page_on_stability_names_releases() {
     let stability = documents::read("stability.md");
-    let releases = documents::rows(documents::section(&stability, "## Releases"));
-    assert!(releases.len() >= 7);
+    let rows = documents::rows(documents::section(&stability, "### Older releases"));
+    let releases: Vec<_> = rows.iter().flat_map(|row| row[0].split(", ")).collect();
+    assert!(releases.len() >= 8);
     for path in pages().filter(|it| !it.ends_with("stability.md") && !it.ends_with("CHANGELOG.md"))
     {
         let text = fs::read_to_string(&path).unwrap();
         for release in &releases {
-            assert!(!text.contains(&release[0]), "{} names {}", path.display(), release[0]);
+            assert!(!text.contains(release), "{} names {release}", path.display());
         }
     }
 }

@@ -91,7 +91,9 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
     user.send(ScreenEvent::Paste("learn 1\nlearn mine\n".to_owned()));
     assert!(screen(&user).contains("The second text."), "{}", screen(&user));
     user.press("l");
-    assert!(screen(&user).contains(&format!("{} lessons", BUILT_IN.len() + 1)));
+    let own = BUILT_IN.len() + 1;
+    let list = screen(&user);
+    assert!(list.contains(&format!("\"learn {own}\"")) && list.contains("Mine"), "{list}");
 }
 
 #[test]

@@ -200,9 +200,9 @@ fn long_output_can_be_scrolled() {
     user.press("Enter");
     assert!(matches!(user.app.overlay, Some(Overlay::Output(_))));
     let first = user.text();
-    user.press("PageDown");
+    user.press("PgDn");
     assert_ne!(user.text(), first);
-    user.press("PageUp");
+    user.press("PgUp");
     assert_eq!(user.text(), first);
     user.press("Esc");
     assert!(user.app.overlay.is_none());

@@ -93,7 +93,7 @@ fn errors_of_time_travel_name_the_problem() {
     assert!(error("what-if explode").ends_with("for example: what-if #1 drop"));
     assert!(error("what-if add 'put x 2'").contains("@R1"));
     assert!(error("what-if change nonsense").contains("nonsense"));
-    assert!(error("what-if many drop").contains("many"));
+    assert!(error("what-if many drop").contains("for example: what-if #1 drop"));
     for name in ["start", "now", "end", "12abc", "7", "'#3'"] {
         let error = error(&format!("bookmark {name}"));
         assert!(error.contains("another meaning in goto"), "{error}");
