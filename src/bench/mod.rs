@@ -3,8 +3,8 @@
 //! same time, because absolute figures depend on the machine.
 //!
 //! [`workload`] generates the operations, [`load`] sends them, [`due`] decides when, [`sample`]
-//! stores the results, and [`report`] prints them. [`wide_area`] compares distant sites with
-//! published results, and [`plot`] draws both kinds of results.
+//! stores the results, and `report` prints them. [`wide_area`] compares distant sites with
+//! published results, and `plot` draws both kinds of results.
 
 pub mod due;
 pub mod load;

@@ -11,7 +11,7 @@ pub struct Sample {
     pub time: Duration,
     /// The time from when an operation was due until its answer, in nanoseconds.
     pub latency: Histogram<u64>,
-    /// The number of answers in each [`INTERVAL`] of the period.
+    /// The number of answers in each `INTERVAL` of the period.
     pub intervals: Vec<u32>,
 }
 

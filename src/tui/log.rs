@@ -34,7 +34,7 @@ where
     tui_logger::TuiTracingSubscriberLayer.with_filter(shown)
 }
 
-/// Returns a pane that shows the entries of [`log_layer`].
+/// Returns a pane that shows the entries of `log_layer`.
 pub fn log_pane() -> LogPane {
     LogPane::new(Arc::new(LogWidget(TuiWidgetState::default())))
 }

@@ -9,7 +9,7 @@
 //!                                               Canvas
 //! ```
 //!
-//! [`input::Inputs`] reads the terminal and separates user input from reports of the terminal.
+//! `input::Inputs` reads the terminal and separates user input from reports of the terminal.
 //! The monitor draws a frame only after a change, and regardless of the number of reports: at most 60
 //! times a second after an input, and else 10 to 25 times.
 //! [`canvas::Canvas`] keeps the terminal identical to the drawn frame.

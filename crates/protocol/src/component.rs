@@ -44,7 +44,7 @@ impl Component {
         self.position + 1 == self.members.len()
     }
 
-    /// Returns this member and the members around it in execution order: [`NEIGHBOURS`] in total,
+    /// Returns this member and the members around it in execution order: `NEIGHBOURS` in total,
     /// or all members of a smaller component.
     pub fn neighbours(&self) -> &[InstanceId] {
         &self.members[neighbours(self.position, self.members.len())]

@@ -73,7 +73,7 @@
 //!
 //! | case | shortcut | place |
 //! |---|---|---|
-//! | all dependencies are executed, and no instance waits | the instance never enters the graph | [`Execution::commit_and_advance`] |
+//! | all dependencies are executed, and no instance waits | the instance never enters the graph | `Execution::commit_and_advance` |
 //! | all dependencies are executed, and others wait, but not for this instance | it is a component of its own, without a search | `execute_alone` |
 //! | all edges lead to lower `seq`s, and nothing is blocked | it is a component of its own; the search follows none of its edges | `Root::lower_edges` |
 //! | the last dependency in each row depends on all earlier accesses of the key there | one edge for each row, without the lists | `Graph::direct_edges` |

@@ -10,7 +10,7 @@
 //!    decreases. The clocks of different replicas need not agree.
 //! 2. **Store.** Store the changes of the durable state before an output that depends on them leaves
 //!    the process. A message is a promise: a replica that forgets a vote may contradict it. With
-//!    [`Options::journaled`], [`Replica::take_journal_entry`] returns the changes of one step or of
+//!    [`Options::journaled`], `Replica::take_journal_entry` returns the changes of one step or of
 //!    several. The next steps need not wait for the disk, only their outputs. The proposals that
 //!    [`EarlyProposals`](crate::journal::EarlyProposals) permits need not wait either.
 //! 3. **Observe.** Pass the events of a step to the subscribers before its messages leave. Otherwise
@@ -30,7 +30,7 @@
 //!    invariants ([`Replica::check_invariants`]) before the replica takes part again.
 //! 8. **Restart.** Pass the stored state to [`Replica::restart`], and carry out its outputs like
 //!    those of a step. A replica that has lost its stored state may return only as a new
-//!    member: see [`Restartable::wipe`] and [`Restartable::change`].
+//!    member: see [`Restartable::wipe`] and `Restartable::change`.
 //!
 //! [`Restartable`] keeps the stored state in memory, [`Durable`] and, if [`Durable::keeps_store`] holds, the
 //! [`DurableStore`]. The state therefore survives the crashes that users and tests cause. To survive
@@ -188,7 +188,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
         }
     }
 
-    /// See [`Replica::order_copy`]. Has no effect while the replica is down.
+    /// See `Replica::order_copy`. Has no effect while the replica is down.
     #[doc(hidden)]
     pub fn order_copy(&mut self, order: CopyOrder) {
         if let State::Up(up) = &mut self.state {
@@ -196,7 +196,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
         }
     }
 
-    /// See [`Replica::read_copy`].
+    /// See `Replica::read_copy`.
     #[doc(hidden)]
     pub fn read_copy(&mut self) -> Option<SnapshotContent> {
         self.replica_mut()?.read_copy()

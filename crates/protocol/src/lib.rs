@@ -94,7 +94,7 @@ pub mod time;
 // Changes of the `membership`: each begins an `epoch`, after a check of its `feasibility`.
 pub mod epoch;
 pub mod feasibility;
-mod membership;
+pub mod membership;
 
 // Limits: the `retention` of old instances, other `thresholds`, and timeouts from `round_trips`.
 pub mod retention;

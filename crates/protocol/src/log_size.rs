@@ -11,7 +11,7 @@ use crate::instance::Instance;
 /// small commands take memory by their number, a thousand large ones by their values.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LogSize {
-    /// The number of commands. A no-op counts as one. See [`Instance::weight`].
+    /// The number of commands. A no-op counts as one. See `Instance::weight`.
     pub commands: u64,
     /// The bytes of the keys and values. See [`Instance::bytes`].
     pub bytes: u64,

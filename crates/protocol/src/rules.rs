@@ -41,7 +41,7 @@ use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecove
 pub struct Rules {
     /// The name of the set. Different sets have different names.
     pub name: &'static str,
-    /// Whether the replica also sends its messages as the first release did; see [`Rules::FIRST_RELEASE`].
+    /// Whether the replica also sends its messages as the first release did; see `Rules::FIRST_RELEASE`.
     pub is_first_release: bool,
 
     // The attributes of a command.

@@ -3,7 +3,7 @@
 //! screen.
 //!
 //! This module knows no pane, no key and no terminal. It returns all actions outside the screen as
-//! [`UiEffect`](crate::effect::UiEffect)s, and requests to the screen as [`Navigation`].
+//! [`UiEffect`](crate::effect::UiEffect)s, and requests to the screen as `Navigation`.
 //!
 //! The files of `context/` have the parts of the state, and do not know the whole. The methods that
 //! change several parts are in `context/actions/`.

@@ -1,7 +1,7 @@
 //! The special characters of the screens, and their ASCII substitutes for terminals and fonts
 //! without Unicode.
 //!
-//! The panels draw in Unicode. With `--ascii`, [`to_ascii`] converts the finished frame, so the
+//! The panels draw in Unicode. With `--ascii`, `to_ascii` converts the finished frame, so the
 //! conversion covers everything: borders, arrows in trace lines, diagrams, and the user's text.
 
 use ratatui::buffer::Buffer;

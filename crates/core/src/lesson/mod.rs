@@ -4,7 +4,7 @@
 //! simulator. The run must satisfy the expectations of the lesson, including those below the
 //! choices of its questions. `docs/lessons.md` explains how to write a lesson.
 //!
-//! - [`parse`]: parses the text, before anything runs.
+//! - `parse`: parses the text, before anything runs.
 //! - `markup`: lists and emphasis in the text.
 //! - `near_miss`: finds prose that was meant as something else.
 //! - [`expectation`]: claims about the run.
@@ -72,7 +72,7 @@ pub struct LessonQuestion {
     pub line: usize,
     /// The question.
     pub text: String,
-    /// The choices: two to [`CHOICES_MAX`].
+    /// The choices: two to `CHOICES_MAX`.
     pub choices: Vec<LessonChoice>,
     /// The explanation, shown after the answer.
     pub explanation: String,

@@ -9,7 +9,7 @@ use epaxos_protocol::command::{Command, Key, Operation, Payload, text};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Interference<'a> {
     /// Both instances name these keys, and at least one may write each. The list is sorted, and ends after
-    /// [`KEYS_NAMED`] keys and one more.
+    /// `KEYS_NAMED` keys and one more.
     Keys(Vec<&'a Key>),
     /// They contest no key, but one has a list.
     List,

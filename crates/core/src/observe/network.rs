@@ -2,7 +2,7 @@
 //!
 //! A message that has crossed the network reaches the gate of its receiver. Two functions of
 //! [`NetworkConditions`] decide what happens to it, in every kind of cluster:
-//! [`held_by`](NetworkConditions::held_by) says whether the gate holds the message, and
+//! `held_by` says whether the gate holds the message, and
 //! [`delivery_of`](NetworkConditions::delivery_of) says whether a message that leaves the gate is
 //! lost, delivered, or delivered twice.
 

@@ -5,7 +5,7 @@
 //! * [`session`] executes commands on any cluster with a control interface (`control`).
 //! * [`load`] has the arguments and the output of the command `load`, and [`watch`] those of `watch`.
 //! * [`stepping`] has the order in which `step` delivers messages.
-//! * [`conditions`] converts network conditions to commands and back.
+//! * `conditions` converts network conditions to commands and back.
 //!
 //! This module has no clock and no I/O; the cluster provides both.
 

@@ -59,8 +59,8 @@ use epaxos_protocol::time::Time;
 /// A violation in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The name of the violated property: a [`crate::check::Property`], [`INVARIANT`],
-    /// [`DURABILITY`], [`NODE`], [`UNWATCHED`], [`LIVENESS`] or [`STEADY_LOAD`].
+    /// The name of the violated property: a [`crate::check::Property`], `INVARIANT`,
+    /// `DURABILITY`, `NODE`, `UNWATCHED`, `LIVENESS` or `STEADY_LOAD`.
     pub property: &'static str,
     /// The evidence, as a sentence.
     pub sentence: String,

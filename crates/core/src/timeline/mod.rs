@@ -6,11 +6,11 @@
 //! the run. A command in the past starts a [`Branch`](tree::Branch), which shares the earlier steps
 //! with its parent.
 //!
-//! [`tree`] stores the branches and replays them; [`checkpoints`] shorten the replay; [`digest`]
+//! [`tree`] stores the branches and replays them; `checkpoints` shorten the replay; [`digest`]
 //! identifies the effects of the steps by one number; [`what_if`] creates a branch in which one
-//! step differs; [`recording`] is the file format of a run, which [`recorder`] writes and
+//! step differs; `recording` is the file format of a run, which [`recorder`] writes and
 //! [`reader`] reads; [`search`] looks for a run that reaches a [`goal`]; [`compare`](mod@compare)
-//! compares two runs by the [`equivalence`] of their steps; [`branch_format`] exports a branch as text,
+//! compares two runs by the `equivalence` of their steps; [`branch_format`] exports a branch as text,
 //! and [`link`] as a link; [`opened_run`] reads each form again.
 
 mod branch;

@@ -35,8 +35,8 @@ impl Listing {
         after.map_or(Bound::Included(&self.prefix), Bound::Excluded)
     }
 
-    /// Returns the page. `entries` are the contents of a store from [`Listing::start`] on, in key order.
-    pub(crate) fn page<'a>(&self, entries: impl Iterator<Item = (&'a Key, &'a Value)>) -> Page {
+    /// Returns the page. `entries` are the contents of a store from `Listing::start` on, in key order.
+    pub fn page<'a>(&self, entries: impl Iterator<Item = (&'a Key, &'a Value)>) -> Page {
         let (mut page, mut bytes) = (Page::default(), 0);
         for (key, value) in entries.take_while(|(key, _)| key.starts_with(&*self.prefix)) {
             bytes += key.len() + value.len();

@@ -161,7 +161,7 @@ impl Operation {
     }
 
     /// Returns whether replicas must agree on the order of the two operations: they have a
-    /// [contested key](Operation::contested_key), or one is a scan and the other a write or a scan.
+    /// contested key, or one is a scan and the other a write or a scan.
     pub fn interferes_with(&self, other: &Operation) -> bool {
         match (self, other) {
             (Self::List(_) | Self::Sweep(_), rest) | (rest, Self::List(_) | Self::Sweep(_)) => {
@@ -314,7 +314,7 @@ impl Transaction {
     }
 
     /// Executes the transaction with the puts, gets and deletes of a state machine.
-    pub(crate) fn apply_to(&self, machine: &mut impl StateMachine) -> TransactionResult {
+    pub fn apply_to(&self, machine: &mut impl StateMachine) -> TransactionResult {
         let succeeded = self.conditions.iter().all(|Condition { key, value, is_equal }| {
             let content = machine.apply(&Operation::Get(key.clone()));
             (content.value() == value.as_ref()) == *is_equal
@@ -422,7 +422,7 @@ pub trait StateMachine {
     fn apply(&mut self, operation: &Operation) -> Outcome;
 
     /// Announces a batch of operations on these keys. This must change no result; see
-    /// [`KeyMap::prefetch`](crate::keys::KeyMap::prefetch).
+    /// `KeyMap::prefetch`.
     fn prefetch(&self, _keys: &[&Key]) {}
 
     /// May replace values in a part of a snapshot by clones of equal own ones, so that both share

@@ -128,7 +128,7 @@ impl<M: StateMachine> Replica<M> {
 
 impl<M: StateMachine + Clone> Replica<M> {
     /// Returns a copy of the state that the journal rebuilds. Call this only directly after
-    /// [`Replica::take_journal_entry`], because the copy contains all later changes. `None` without
+    /// `Replica::take_journal_entry`, because the copy contains all later changes. `None` without
     /// [`Options::journaled`](crate::replica::Options::journaled).
     pub fn copy_journaled(&self) -> Option<StoredState<M>> {
         let reserved = self.unstored.as_ref()?.progress.reserved;

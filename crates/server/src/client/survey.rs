@@ -173,7 +173,7 @@ impl Survey {
 }
 
 /// Returns the addresses of the present members. These are the `known` ones, unless a replica there knows better.
-/// Also returns the IDs at whose addresses a [foreign](Survey::is_foreign) replica runs.
+/// Also returns the IDs at whose addresses a foreign replica runs.
 pub async fn find_members(
     known: &[String],
     credentials: Option<&Credentials>,

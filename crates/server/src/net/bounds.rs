@@ -9,11 +9,11 @@
 //!
 //! A client here is any process that connects to the server, including another replica.
 //!
-//! * [`accept`] admits connections, and closes unused ones.
-//! * [`secure`] completes the TLS handshakes of clients, if the server uses TLS.
-//! * [`calls`] admits calls, and charges the bytes of their answers.
+//! * `accept` admits connections, and closes unused ones.
+//! * `secure` completes the TLS handshakes of clients, if the server uses TLS.
+//! * `calls` admits calls, and charges the bytes of their answers.
 //! * `arrival` charges the bytes of their requests, and decides when a call may stop reading.
-//! * [`budget`] limits the charged bytes.
+//! * `budget` limits the charged bytes.
 //!
 //! Requests of clients and messages of replicas have separate budgets. A request waits for answers
 //! of other replicas, so their messages must never wait for requests.
@@ -45,7 +45,7 @@ use crate::world;
 /// fixed overhead for each message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Open connections. [`Bounds::new`] lowers this number if the process has a low open-file
+    /// Open connections. `Bounds::new` lowers this number if the process has a low open-file
     /// limit, because the process reserves some files for itself.
     pub connections: usize,
     /// Open calls of one connection. The client's transport delays further ones.

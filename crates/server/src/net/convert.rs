@@ -39,7 +39,7 @@ pub use crate::net::invalid_message::InvalidMessage;
 pub struct MessageCodec {
     /// The replica that encodes or decodes.
     pub me: ReplicaId,
-    /// The number of replicas in epoch 0, or 0 for [any size](Self::any_size).
+    /// The number of replicas in epoch 0, or 0 for any size.
     pub replicas: usize,
 }
 

@@ -2,7 +2,7 @@
 //!
 //! The caller of `Dispatch` sends a [`Hello`] as request metadata, and the called replica answers
 //! with its own as response metadata. Each of them checks the other with [`Hello::check`]. The
-//! functions in this module have no state. [`PeerAdmission`](crate::admission::PeerAdmission) stores the
+//! functions in this module have no state. `PeerAdmission` stores the
 //! results of a process's handshakes, and [`Handshake`] is the interface for links and servers.
 
 pub mod history;

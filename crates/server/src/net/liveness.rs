@@ -2,7 +2,7 @@
 //!
 //! When a network drops packets, TCP retransmits after ever longer pauses, up to two minutes. It
 //! therefore notices late that packets pass again. A link that closes the connection and dials
-//! again notices within [`CONNECT_TIMEOUT`].
+//! again notices within `CONNECT_TIMEOUT`.
 //!
 //! That limit applies to TCP, and again to TLS. It leaves out the name lookup, which has the limits
 //! of the system: a slow name server would otherwise make every attempt fail.

@@ -2,7 +2,7 @@
 //! types of the protocol and back. The generated types never leave it.
 //!
 //! Each replica connects to every other replica and sends only on the streams that it opened
-//! ([`link`]). Messages that arrive on the streams of other replicas, and requests of clients, go
+//! (`link`). Messages that arrive on the streams of other replicas, and requests of clients, go
 //! to the replica's single input queue ([`server`]). This module makes no protocol decisions.
 
 mod access;

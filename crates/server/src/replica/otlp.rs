@@ -1,7 +1,7 @@
 //! Sends the metrics and the log of a replica to an OpenTelemetry collector, over OTLP with gRPC.
 //!
 //! The feature `otlp` includes this module. The metrics are those of
-//! [`metrics`](crate::replica::metrics). The SDK sends the log, but not the metrics: it would count
+//! `metrics`. The SDK sends the log, but not the metrics: it would count
 //! latencies a second time, and cannot take over existing histograms.
 
 use std::env;

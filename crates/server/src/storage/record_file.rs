@@ -7,7 +7,7 @@
 //! | 8 to 15 | number |
 //! | from 16 | body |
 //!
-//! The numbers have their lowest byte first. A record begins at a multiple of [`BLOCK`]. An interrupted
+//! The numbers have their lowest byte first. A record begins at a multiple of `BLOCK`. An interrupted
 //! write can therefore damage no earlier record.
 //!
 //! The *place* consists of the incarnation and the number of the replica, the number of the file, the
@@ -20,7 +20,7 @@
 //! | 1, 2 | two *marks*, which are overwritten; see the [journal](crate::storage::journal) |
 //! | from 3 | the journal or a checkpoint |
 //!
-//! Version 2 of the format has no places and no marks, and aligns its records to [`SECTOR`].
+//! Version 2 of the format has no places and no marks, and aligns its records to `SECTOR`.
 
 use std::io;
 use std::sync::Arc;

@@ -25,7 +25,7 @@ impl<'a> EventFields<'a> {
         fields
     }
 
-    /// Returns the fields of an entry in the log of observed steps; see [`View::entry_fields`].
+    /// Returns the fields of an entry in the log of observed steps; see `View::entry_fields`.
     pub fn of_entry(entry: &'a Entry, view: &'a View) -> Self {
         view.entry_fields(entry)
     }
