@@ -33,7 +33,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Whether a sender reads the parts only as they are needed, and so estimates their number. In epoch 0, the
-    /// receiver may run a release that relies on this number.
+    /// steps of stored recordings depend on the exact number.
     fn drafts_snapshots(&self) -> bool {
         self.options.resumes_snapshots && self.durable.membership().number() > 0
     }
