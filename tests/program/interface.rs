@@ -7,6 +7,7 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
+use std::process::Command;
 
 use epaxos_core::observe::schema::EVENTS;
 use epaxos_core::script::grammar::ScriptCommand;
@@ -15,7 +16,7 @@ use serde_json::Value;
 use crate::released::{output, released};
 use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::processes::Process;
+use crate::support::processes::{Process, program_path};
 
 /// Returns the path of each field in a sequence of JSON values, such as `total.sends`.
 pub fn json_paths(text: &str) -> BTreeSet<String> {
@@ -129,6 +130,16 @@ fn the_messages_of_the_starters_are_a_part_of_the_api() {
     }
 }
 
+/// Returns whether a line names an option that works although the help omits it, as those of the screen in `grade`.
+fn is_hidden_flag(line: &str) -> bool {
+    let Some(words) = line.strip_prefix("flag ") else { return false };
+    // An unknown option is an error even before --help.
+    let output =
+        Command::new(program_path()).args(words.split(' ')).arg("--help").output().unwrap();
+    output.status.success()
+        || String::from_utf8(output.stderr).unwrap().contains("a value is required for")
+}
+
 #[test]
 #[ignore = "long"]
 fn long_no_released_name_has_vanished() {
@@ -148,7 +159,8 @@ fn long_no_released_name_has_vanished() {
     let file = released().join("interface.txt");
     let listed: BTreeSet<_> =
         fs::read_to_string(&file).unwrap().lines().map(str::to_owned).collect();
-    let vanished: Vec<_> = listed.difference(&offered).collect();
+    let vanished: Vec<_> =
+        listed.difference(&offered).filter(|line| !is_hidden_flag(line)).collect();
     assert!(vanished.is_empty(), "these names no longer work: {vanished:#?}");
     if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
         let lines = listed.union(&offered).flat_map(|line| [line, "\n"]);
