@@ -11,6 +11,7 @@ use crate::tidy::{code, sources};
 /// The numeric constants of the protocol that random runs do not vary, by the reason.
 const FIXED: &[(&str, &[&str])] = &[
     ("it limits untrusted input", &["ENDPOINT_MAX"]),
+    ("it only spaces the numbers of anonymous requests", &["NUMBERS_PER_SLOT"]),
     (
         "it bounds a type",
         &["REPLICAS_MAX", "CLUSTER_SIZES", "ROUND_MAX", "SEQ_MAX", "OFFSET", "PRIME"],

@@ -464,7 +464,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             let stored = StoredState { reserved: durable.next_slot, durable, store };
             self.report(now, StepInput::Load(Arc::new(stored)));
         }
-        self.restart(now)
+        self.restart(now)?;
+        self.clients.skip_numbers_of(self.host().durable().next_slot);
+        Ok(())
     }
 
     /// Stops the replica for good, because it could forget its promises. The outputs that wait for the

@@ -26,6 +26,9 @@ pub struct Request<C> {
     pub client: C,
 }
 
+/// Far more than the requests that a node receives for each instance that it leads.
+const NUMBERS_PER_SLOT: u64 = 1 << 24;
+
 /// The clients whose commands are proposed, and have no answer.
 #[derive(Clone, Debug)]
 pub(super) struct Clients<C> {
@@ -43,6 +46,12 @@ impl<C: Requester> Clients<C> {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.named.is_empty() && self.anonymous.is_empty()
+    }
+
+    /// Skips the numbers that earlier processes may have proposed in so many slots. Such a request may still be
+    /// executed, and its answer must not go to a new client.
+    pub(crate) fn skip_numbers_of(&mut self, slots: u64) {
+        self.next_number = self.next_number.max(slots.saturating_mul(NUMBERS_PER_SLOT));
     }
 
     /// Returns the number for an anonymous request.
@@ -98,5 +107,51 @@ impl<C: Requester> Clients<C> {
         let numbers: Vec<_> = self.anonymous.iter().map(|(number, _)| number).collect();
         let anonymous = numbers.into_iter().filter_map(|number| self.anonymous.remove(number));
         std::mem::take(&mut self.named).into_values().flatten().chain(anonymous).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::host::Restartable;
+    use crate::message::Message;
+    use crate::node::{Action, Grouping, Node, NodeOptions, OpenGate};
+    use crate::replica::{Options, StoredState};
+    use crate::time::Time;
+
+    impl Requester for () {}
+
+    #[test]
+    fn a_resumed_node_gives_no_request_an_earlier_number() {
+        let options = Options { journaled: true, ..Options::new(ReplicaId(0), 3) };
+        let mut state = StoredState::new(options.id, 3);
+        let mut numbers = std::collections::BTreeSet::new();
+        for key in ["a", "b", "c"] {
+            let host = Restartable::stored(options.clone(), state.clone());
+            let mut node = Node::new(host, OpenGate::default(), NodeOptions::default());
+            node.resume(Time(0)).unwrap();
+            let request = Request { id: None, operation: Operation::put(key, "1"), client: () };
+            node.request([request], Grouping::Independent);
+            let mut entries = 0;
+            let mut proposed = None;
+            while node.advance(Time(0)) {
+                while let Some(action) = node.next_action() {
+                    match action {
+                        Action::Store(entry) => {
+                            state.apply(*entry, &options).unwrap();
+                            entries += 1;
+                            node.stored(entries);
+                        }
+                        Action::Send(envelope) => {
+                            if let Message::PreAccept(message) = envelope.message {
+                                proposed = Some(message.payload.commands()[0].request.number);
+                            }
+                        }
+                        _ => {}
+                    }
+                }
+            }
+            assert!(numbers.insert(proposed.unwrap()), "{key}: {numbers:?}");
+        }
     }
 }

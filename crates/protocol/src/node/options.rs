@@ -10,8 +10,8 @@ pub struct NodeOptions {
     pub batch: BatchLimits,
     /// The number of the first message.
     pub first_message: u64,
-    /// The number of the first anonymous request. No earlier process of the replica may have used it,
-    /// or a higher one.
+    /// The number of the first anonymous request. [`Node::resume`](super::Node::resume) skips those that
+    /// earlier processes have used, if they began with 0.
     pub first_request: u64,
     /// The key at which the replica panics once, for tests of crash handling.
     pub panic_key: Option<Key>,
