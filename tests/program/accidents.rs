@@ -77,11 +77,12 @@ fn long_only_the_replica_with_the_folder_of_another_cluster_is_refused() {
     cluster.start_replica(0);
     cluster.process(0).wait_for_line("R4 rejects R0");
     (1..4).for_each(|id| cluster.start_replica(id));
-    assert_eq!(cluster.process(4).wait_for_end().code(), Some(1));
-    (0..4).for_each(|id| drop(cluster.answer(id, &["put", "x", "later"])));
+    cluster.process(0).wait_for_line("R0 waits for R4: ");
+    cluster.stop(4);
 
     fs::remove_dir_all(cluster.folder_of(4)).unwrap();
     cluster.start_replica(4);
+    (0..4).for_each(|id| drop(cluster.answer(id, &["put", "x", "later"])));
     assert!(cluster.answer(4, &["get", "x"]).contains("later"));
     cluster.stop(4);
     let own = cluster.back_up(4, "own");
@@ -217,11 +218,11 @@ fn a_cluster_continues_from_the_copies_of_all_its_replicas() {
 fn an_empty_folder_is_used_and_a_replica_folder_is_no_data_folder() {
     let mut cluster = ProcessCluster::stopped(3);
     (0..3).for_each(|id| fs::create_dir_all(cluster.folder_of(id)).unwrap());
-    (0..2).for_each(|id| cluster.start_replica(id));
+    cluster.found();
     cluster.answer(0, &["put", "x", "1"]);
     cluster.kill_all();
     let (summary, is_valid) = cluster.verify();
-    assert!(is_valid && summary.matches(", valid, ").count() == 2, "{summary}");
+    assert!(is_valid && summary.matches(", valid, ").count() == 3, "{summary}");
 
     let own = cluster.folder_of(0);
     let mut nested =

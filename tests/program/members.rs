@@ -12,6 +12,7 @@ use assert_cmd::assert::Assert;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::client::ClusterClient;
+use epaxos_server::live::remote::RemoteCluster;
 use epaxos_server::net::members::{MemberState, describe};
 use predicates::str::contains;
 use rustix::process::Signal;
@@ -27,12 +28,18 @@ use crate::support::waiting::{TIMEOUT, wait_for};
 /// A cluster that begins with three replicas, and has spare ports. A process is known by the index of its port.
 struct Changing {
     hosts: ProcessCluster,
+    /// Its rules last as long as it is attached.
+    monitor: Option<RemoteCluster>,
     runtime: Runtime,
 }
 
 impl Changing {
     fn stopped() -> Self {
-        let this = Self { hosts: ProcessCluster::stopped(7), runtime: Runtime::new().unwrap() };
+        let this = Self {
+            hosts: ProcessCluster::stopped(7),
+            monitor: None,
+            runtime: Runtime::new().unwrap(),
+        };
         this.configure("config.json", &[0, 1, 2]);
         this.configure("five.json", &[0, 1, 2, 3, 4]);
         this

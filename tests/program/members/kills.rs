@@ -62,8 +62,11 @@ impl Phase {
 }
 
 impl Changing {
-    /// Lets a monitor hold exactly these messages at the first `size` replicas.
-    pub fn hold(&self, size: usize, kinds: &[MessageKind]) {
+    /// Lets a monitor hold exactly these messages at the first `size` replicas, in the place of the last one.
+    pub fn hold(&mut self, size: usize, kinds: &[MessageKind]) {
+        if let Some(last) = self.monitor.take() {
+            self.runtime.block_on(last.leave());
+        }
         let endpoints = (0..size).map(|port| self.address(port)).collect();
         let options = AttachOptions {
             endpoints,
@@ -83,10 +86,10 @@ impl Changing {
                     .await
                     .ok()?;
             }
-            monitor.leave().await;
-            Some(())
+            Some(monitor)
         };
-        wait_for("all replicas have the rules", || self.runtime.block_on(attempt()));
+        let monitor = wait_for("all replicas have the rules", || self.runtime.block_on(attempt()));
+        self.monitor = Some(monitor);
     }
 
     pub fn in_background(&self, line: &str) -> Process {

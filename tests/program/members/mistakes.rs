@@ -33,7 +33,7 @@ fn long_empty_founders_with_the_first_configuration_stop_when_they_meet_the_grow
         cluster.lose_disk(id);
         cluster.launch(id, id, "config.json", "");
     }
-    cluster.wait_for_page(0, "/readyz", 200, "ok");
+    cluster.wait_for_page(0, "/readyz", 503, "R0 waits for R2: ");
     (2..5).for_each(|id| cluster.launch(id, id, "five.json", ""));
     (0..2)
         .for_each(|id| cluster.wait_for_page(id, "/readyz", 503, "lacks the data of its cluster"));
@@ -86,6 +86,7 @@ fn tools_avoid_a_stranger_at_the_address_of_a_member() {
     cluster.configure("other.json", &[0, 5, 6]);
     cluster.launch(0, 0, "other.json", "");
     cluster.launch(5, 1, "other.json", "");
+    cluster.launch(6, 2, "other.json", "");
     cluster.wait_for_page(0, "/readyz", 200, "ok");
     cluster.run("status").failure().stdout(contains("it has the data of another cluster"));
     let backup = wait_for("a backup", || cluster.hosts.command("backup copy").ok().ok());

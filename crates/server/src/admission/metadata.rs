@@ -21,6 +21,7 @@ pub(super) fn read(metadata: &MetadataMap, to: ReplicaId) -> Result<Introduction
     let mut known = known_as(metadata)?;
     let is_denial = known.take_if(|it| *it == NO_FOUNDER && history.place.is_some()).is_some();
     let place = history.place.unwrap_or_default();
+    let has_roster = !history.roster.is_empty() || history.place.is_some();
     // The roster is optional, and other keys have these two of its entries.
     let Roster(roster) = &mut history.roster;
     roster[to.index()] = known.or(roster[to.index()]);
@@ -28,7 +29,8 @@ pub(super) fn read(metadata: &MetadataMap, to: ReplicaId) -> Result<Introduction
         roster[hello.replica.index()] = Some(hello.incarnation);
     }
     let lacks = lacking_features(metadata)?;
-    Ok(Introduction { hello, history, lacks, expects_no_founder: is_denial && !place.is_joining() })
+    let expects_no_founder = is_denial && !place.is_joining();
+    Ok(Introduction { hello, history, lacks, expects_no_founder, has_roster })
 }
 
 /// Returns the introduction of this replica. `footprint` is that of the receiver.

@@ -19,13 +19,15 @@
 //! without it. The replica is then [excluded](MembershipStatus::Excluded), and its process should
 //! end.
 //!
-//! `Peers` makes all these decisions, and has no I/O: see `verdicts`, `checks` and `changes`. This file only
-//! shares it between tasks, and carries out its effects. `metadata` converts what it reads and says.
+//! `Peers` makes all these decisions, and has no I/O: see `verdicts`, `checks`, `founding` and `changes`. This
+//! file only shares it between tasks, and carries out its effects. `metadata` converts what it reads and says.
 
 mod changes;
 mod checks;
+mod founding;
 mod metadata;
 mod peers;
+mod roll_call;
 mod verdicts;
 
 use std::collections::BTreeMap;
@@ -178,6 +180,11 @@ impl PeerAdmission {
         self.0.status.send_replace(MembershipStatus::Excluded(reason));
     }
 
+    /// Whether the replica has a data folder.
+    pub(crate) fn has_folder(&self) -> bool {
+        self.0.stored.is_some()
+    }
+
     /// Returns the data with which the replica identifies itself.
     pub(crate) fn identity(&self) -> &Hello {
         &self.0.identity
@@ -266,6 +273,14 @@ impl PeerAdmission {
         self.decide(|peers| peers.expire(self.now()));
     }
 
+    pub(crate) fn founding_obstacle(&self) -> Option<String> {
+        self.peers().founding_obstacle()
+    }
+
+    pub(crate) fn report_missing(&self) {
+        self.decide(Peers::report_missing);
+    }
+
     pub(crate) fn note_outdated(&self, by: ReplicaId, evidence: String) {
         self.decide(|peers| peers.note_outdated(by, evidence));
     }
@@ -336,7 +351,8 @@ impl Handshake for PeerAdmission {
                 Box::new(())
             };
             Ok(Admitted {
-                from: Some(id),
+                // A mere answer is no connection. It would wake the link to the caller, which would wake ours.
+                from: stream.map(|_| id),
                 answer,
                 ends: end.cancelled_owned().map(Ok).boxed(),
                 open,
@@ -354,7 +370,11 @@ impl Handshake for PeerAdmission {
 
     fn check_answer(&self, to: ReplicaId, answer: &MetadataMap) -> Result<(), AnswerError> {
         let them = metadata::read(answer, self.identity().replica)?;
-        Ok(self.decide(|peers| peers.on_answer(to, them))?)
+        let has_opened = !them.is_founding();
+        self.decide(|peers| {
+            peers.on_answer(to, them)?;
+            if has_opened && !peers.is_founding() { Ok(()) } else { Err(AnswerError::Founding) }
+        })
     }
 
     fn ended(&self, to: ReplicaId, status: &Status) {

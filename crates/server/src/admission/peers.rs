@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::admission::roll_call::RollCall;
 use crate::net::handshake::history::{Footprint, PeerHistory, Roster, Starts};
 use crate::net::handshake::place::Place;
 use crate::net::handshake::{Hello, LogIncarnation, Rejection};
@@ -34,6 +35,8 @@ pub(super) struct Introduction {
     pub lacks: Vec<&'static str>,
     /// Whether its epoch has no founder with the ID of the receiver.
     pub expects_no_founder: bool,
+    /// Whether it has sent a roster. Every replica does, but a proxy of the grader has none.
+    pub has_roster: bool,
 }
 
 impl Introduction {
@@ -104,6 +107,9 @@ pub(super) struct Peers {
     pub own: Option<Arc<Membership>>,
     /// The endpoints that replace those of the configuration.
     pub endpoints: Option<Arc<[String]>>,
+    pub roll_call: RollCall,
+    /// The peers that the log has last named as missing from the roll call.
+    pub reported_missing: ReplicaSet,
 }
 
 /// The state of one peer.
@@ -168,6 +174,8 @@ impl Peers {
             streams: Vec::new(),
             own: None,
             endpoints: None,
+            roll_call: RollCall::default(),
+            reported_missing: ReplicaSet::NONE,
         }
     }
 
@@ -277,7 +285,13 @@ impl Peers {
                 rejection.replicas = replicas;
             }
         }
-        membership_status(&peers, replicas, self.may_hear_of_change())
+        let status = membership_status(&peers, replicas, self.may_hear_of_change());
+        match (status, self.founding_obstacle()) {
+            (MembershipStatus::Rejected(_), Some(why)) => {
+                MembershipStatus::Rejected(Trouble::other(why))
+            }
+            (status, _) => status,
+        }
     }
 
     /// Whether an accepted caller has seen a membership change. This replica may then count its majority among

@@ -1,4 +1,5 @@
 mod changes;
+mod founding;
 
 use std::time::Duration;
 
@@ -249,19 +250,33 @@ async fn a_replica_knows_the_incarnations_that_its_peers_know() {
     assert_eq!(again.rejection().as_deref(), Some(AMNESIA));
 }
 
-/// Lets a replica continue from a folder with these starts, and with these used slots of R0 to R4.
+/// Lets a founder continue from a folder with these starts, and with these used slots of R0 to R4.
 fn stored(id: u8, starts: Starts, slots: [u64; 5]) -> PeerAdmission {
+    let peers = ReplicaId(id).successors(5).map(|peer| (peer, LogIncarnation(1))).collect();
+    with_folder(replica(id, 1).0.identity(), peers, starts, slots)
+}
+
+fn with_folder(
+    me: &Hello,
+    peers: KnownIncarnations,
+    starts: Starts,
+    slots: [u64; 5],
+) -> PeerAdmission {
     let footprints = slots.map(|slots| Footprint { slots, ..Footprint::default() }).to_vec();
     let past = StoredPast {
-        peers: Vec::new(),
+        peers,
         starts,
         at_start: footprints.clone(),
         footprints: Box::new(move || Box::pin(std::future::ready(Some(footprints.clone())))),
         record_peers: Box::new(drop),
         record_starts: Box::new(drop),
     };
-    let identity = replica(id, 1).0.identity().clone();
-    PeerAdmission::new(identity, RejectionReporter::new(|_| {}), Some(past))
+    PeerAdmission::new(me.clone(), RejectionReporter::new(|_| {}), Some(past))
+}
+
+/// Returns a replica whose folder has no roster.
+fn empty(id: u8, incarnation: u128) -> PeerAdmission {
+    with_folder(replica(id, incarnation).0.identity(), Vec::new(), starts([9]), [0; 5])
 }
 
 /// Returns the starts with these random numbers.
@@ -311,7 +326,6 @@ async fn a_folder_that_lacks_a_known_start_is_an_old_copy() {
 async fn a_folder_that_lacks_known_slots_is_an_old_copy_whichever_replica_calls() {
     for calls in [true, false] {
         let zero = stored(0, starts([1]), [0, 30, 0, 0, 0]);
-        zero.peers().all[1].incarnation = Some(LogIncarnation(1));
         let one = stored(1, starts([7]), [0, 29, 0, 0, 0]);
         assert!(if calls { call(&one, &zero).await } else { call(&zero, &one).await }.is_none());
         meet(&[&one, &stored(2, starts([2]), [0; 5])]).await;

@@ -49,11 +49,9 @@ impl Peers {
         if let Err(rejection) = self.check_single(&them).and_then(|()| self.check_both(&them, own))
         {
             let is_own = self.report_rejection(them.hello.replica, &rejection);
-            // The word of a replica that is no member must stop nobody.
-            return Err(Refusal::Rejected {
-                rejection,
-                counts: !is_own && self.membership().is_member(),
-            });
+            // The word of a replica that is no member must stop nobody. An empty one may only lack its folder.
+            let is_member = self.membership().is_member() && !self.is_founding();
+            return Err(Refusal::Rejected { rejection, counts: !is_own && is_member });
         }
         if let Some(trouble) = self.outdated() {
             return Err(Refusal::Absent(trouble.reason));
@@ -64,6 +62,9 @@ impl Peers {
             return Ok(None);
         }
         self.learn(&them);
+        if self.is_founding() {
+            return Ok(None);
+        }
         self.opened += 1;
         let epoch = self.place().epoch;
         self.streams.push(Stream { number: self.opened, epoch, caller: Arc::new(them) });
@@ -73,6 +74,7 @@ impl Peers {
     /// Records that the link to an ID dials again.
     pub(crate) fn dial(&mut self, to: ReplicaId) {
         self.all[to.index()].answered = None;
+        self.roll_call.call(to, self.listed_peers());
         self.end_former_streams();
     }
 
@@ -81,7 +83,11 @@ impl Peers {
         let checked = self.check_id(to, &them).and_then(|()| self.check_both(&them, None));
         checked.inspect_err(|rejection| _ = self.report_rejection(to, rejection))?;
         self.learn(&them);
-        self.learn_start(&them);
+        if self.is_founding() {
+            self.count_present(&them);
+        } else {
+            self.learn_start(&them);
+        }
         // The process at the endpoint of the member is the true one.
         self.end_streams(|peers, it| peers.own.is_some() && it.caller.is_twin_of(&them));
         let waits = them.place().is_joining() && self.holder(to) != Some(them.place().incarnation);
@@ -214,6 +220,12 @@ impl Peers {
 
     /// Records what an accepted peer has said.
     pub(crate) fn learn(&mut self, them: &Introduction) {
+        if self.is_founding() {
+            if !self.has_cluster(them) {
+                return;
+            }
+            self.found(&them.history.roster);
+        }
         self.has_spoken = true;
         // Until an epoch names a joining replica, it has nothing in common with the cluster.
         if them.place().is_joining() || self.roster().is_empty() {

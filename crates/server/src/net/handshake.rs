@@ -296,6 +296,9 @@ pub enum AnswerError {
     /// The peer does not belong to the same cluster.
     #[error(transparent)]
     Rejected(#[from] Rejection),
+    /// One of the two waits for the other members of a new cluster.
+    #[error("not all members of the new cluster have met")]
+    Founding,
 }
 
 /// The kind of [`Rejection::Outdated`].

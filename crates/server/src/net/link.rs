@@ -36,7 +36,7 @@ use crate::net::bulk;
 use crate::net::bytes::StreamEncoder;
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
-use crate::net::handshake::Handshake;
+use crate::net::handshake::{AnswerError, Handshake};
 use crate::net::link::in_transit::{InTransit, Receipt};
 use crate::net::link::probes::StallDetector;
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
@@ -353,6 +353,7 @@ impl LinkWriter {
                         backoff = BACKOFF_MIN;
                     }
                 }
+                Err(OpenError::Early) => {}
                 Err(OpenError::Rejected(_)) if is_lost => {}
                 Err(OpenError::Other(error))
                     if reasons.contains(&error) || reasons.len() >= REASONS_MAX => {}
@@ -440,7 +441,10 @@ impl LinkWriter {
             }
         })?;
         let checked = self.handshake.check_answer(self.to, answer.metadata());
-        checked.map_err(|error| OpenError::Rejected(error.to_string()))?;
+        checked.map_err(|error| match error {
+            AnswerError::Founding => OpenError::Early,
+            error => OpenError::Rejected(error.to_string()),
+        })?;
         state.set(if bulk::FLAG.is_set(answer.metadata()) { BULK } else { OPEN });
         let reports_progress = bulk::PROGRESS_FLAG.is_set(answer.metadata());
         Ok(OpenStream { heartbeats: answer.into_inner(), channel, abort, reports_progress })
@@ -461,6 +465,8 @@ struct OpenStream {
 enum OpenError {
     /// One replica rejects the other. The handshake reports that itself.
     Rejected(String),
+    /// The cluster is not founded yet. The handshake reports who is missing.
+    Early,
     Other(String),
 }
 

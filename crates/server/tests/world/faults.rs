@@ -19,7 +19,7 @@ use crate::log::tell;
 use crate::network::{Host, Route, address, host_of};
 use crate::operator::Order;
 use crate::plan::{millis, one_of};
-use crate::run::{EMPTY_MAJORITY, Run, Stop};
+use crate::run::{ALL_EMPTY, Run, Stop};
 use crate::truth::Truth;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -306,8 +306,8 @@ impl Run {
         let machine = Machine::new(id, origin, &config, image);
         let joins = machine.joins || origin == Origin::Copy && joins;
         self.cluster.install(place, Machine { joins, ..machine });
-        if self.have_empty_majority(&config) {
-            self.risk(EMPTY_MAJORITY);
+        if self.are_all_empty(&config) {
+            self.risk(ALL_EMPTY);
         }
         if is_second { self.check_twins([host, place]).await } else { Ok(()) }
     }

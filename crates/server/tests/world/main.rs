@@ -14,6 +14,7 @@ mod faults;
 #[path = "../../../../tests/support/faulty_disk.rs"]
 #[expect(dead_code, reason = "other tests use the rest")]
 mod faulty_disk;
+mod founding;
 mod hedging;
 mod isolation;
 mod load;

@@ -45,7 +45,7 @@ impl Property {
     }
 }
 
-pub const EMPTY_MAJORITY: &str = "empty founders were a majority of their configuration";
+pub const ALL_EMPTY: &str = "all replicas of a configuration were empty";
 
 pub struct Run {
     pub cluster: Cluster,
@@ -112,10 +112,10 @@ impl Run {
         self.configs.push(config.to_vec());
     }
 
-    /// Whether most replicas of a configuration have started with an empty folder, and without `--join`.
-    pub fn have_empty_majority(&self, config: &[String]) -> bool {
+    /// Whether all replicas of a configuration have started with an empty folder, and without `--join`.
+    pub fn are_all_empty(&self, config: &[String]) -> bool {
         let empty = self.cluster.machines.values().filter(|it| it.origin == Origin::Empty);
-        empty.filter(|it| it.config == config).count() > config.len() / 2
+        empty.filter(|it| it.config == config).count() >= config.len()
     }
 
     /// Records a mistake of the operator. It excuses nothing that has happened before.

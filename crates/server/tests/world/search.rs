@@ -5,9 +5,12 @@ use std::ops::Range;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use fastrand::Rng;
 use tokio::time::sleep;
 
+use crate::founding::Substitute;
 use crate::log::{self, Log};
+use crate::plan::one_of;
 use crate::run::{Property, Run, Stop};
 use crate::size::{sample, scaled};
 use crate::truth::Truth;
@@ -26,7 +29,7 @@ struct Played {
 fn play(seed: u64) -> (Played, Log) {
     let (mut played, log) = log::record(async {
         let mut run = Run::new(seed);
-        let end = phases(&mut run).await;
+        let end = phases(&mut run, seed).await;
         let has_swept = run.cluster.evidence.lock().unwrap().has_swept;
         Played {
             seed,
@@ -60,12 +63,20 @@ fn judge(run: &Run, end: Result<(), Stop>) -> Result<(), Stop> {
     end.and(excuse.map_or(Ok(()), |why| Err(Stop::Excused(why))))
 }
 
-async fn phases(run: &mut Run) -> Result<(), Stop> {
-    // The handshake protects a cluster from the moment at which its founders have met.
+async fn phases(run: &mut Run, seed: u64) -> Result<(), Stop> {
+    let mut accidents = Rng::with_seed(!seed);
+    if seed % 4 == 3 {
+        run.disturb_founding(&mut accidents).await?;
+    }
+    // Until all founders have met, a cluster tolerates no lasting fault.
     sleep(Duration::from_millis(100)).await;
     run.start_workers();
     run.start_watches();
     run.disturb().await?;
+    if seed % 4 == 2 {
+        let substitutes = [Substitute::Empty, Substitute::OneRestored, Substitute::Restored];
+        run.fail_mounts(one_of(&mut accidents, &substitutes), &mut accidents).await?;
+    }
     run.judge_lasting_faults().await?;
     run.judge_repair().await
 }

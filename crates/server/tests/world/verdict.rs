@@ -18,7 +18,7 @@ use crate::log::tell;
 use crate::network::{Host, address};
 use crate::operator::{Order, status};
 use crate::process::Process;
-use crate::run::{EMPTY_MAJORITY, Property, Run, Stop};
+use crate::run::{ALL_EMPTY, Property, Run, Stop};
 use crate::truth::Truth;
 
 /// The time in which a live majority must serve. After several attempts, a recovery waits up to 48 s.
@@ -222,8 +222,8 @@ impl Run {
             }
             if start.elapsed() > NOTICE {
                 // A new replica may have joined the cluster of those founders.
-                if !agree && self.proven_hazard() == Some(EMPTY_MAJORITY) {
-                    return Err(Stop::Excused(EMPTY_MAJORITY));
+                if !agree && self.proven_hazard() == Some(ALL_EMPTY) {
+                    return Err(Stop::Excused(ALL_EMPTY));
                 }
                 return Err(
                     Property::WatchIsCurrent.violated(format!("{copies:?}, and a list {listed:?}"))
@@ -296,10 +296,10 @@ impl Run {
                 matches!(machine.origin, Origin::Empty | Origin::Foreign) && is_listed(*host);
             if is_stranger && timeout(NOTICE, self.await_readiness(*host, false)).await.is_err() {
                 // Only a larger cluster can displace such founders.
-                if self.have_empty_majority(&machine.config)
+                if self.are_all_empty(&machine.config)
                     && machine.config.len() >= truth.members().len()
                 {
-                    return Err(Stop::Excused(EMPTY_MAJORITY));
+                    return Err(Stop::Excused(ALL_EMPTY));
                 }
                 return Err(
                     Property::Safety.violated(format!("h{host} is ready beside {serving:?}"))

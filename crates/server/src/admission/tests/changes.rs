@@ -36,7 +36,7 @@ async fn a_joining_replica_leaves_no_trace() {
     meet(&[&zero, &one]).await;
     let before = (zero.roster(), zero.peers().starts.clone());
     for id in [1, 2] {
-        let new = joining(stored(id, starts([9]), [0; 5]), 5);
+        let new = joining(empty(id, 1), 5);
         assert!(call(&new, &zero).await.is_some() && call(&zero, &new).await.is_some());
         assert!(new.roster().is_empty() && zero.waiting().borrow().contains(ReplicaId(id)));
     }

@@ -151,7 +151,10 @@ impl Driver {
     /// Handles a new stream from a peer. One that waits to join thus has its link before the change.
     pub(super) fn on_connected(&mut self, now: Time, peer: ReplicaId) {
         self.relink(peer);
-        self.contact(peer).into_iter().for_each(Contact::record_connection);
+        // The first stream may have brought the roster, without which no link could open.
+        let reachable = if self.callers.known.is_empty() { self.peers() } else { ReplicaSet::NONE };
+        let contacts = (reachable | peer.into()).iter().filter_map(|id| self.contact(id));
+        contacts.for_each(Contact::record_connection);
         if self.callers.known.insert(peer) && self.followed.own.is_some() {
             // Within one process, no message is lost before the first stream.
             if self.linker.iter().any(|linker| linker.distance == Distance::Network) {
@@ -247,6 +250,7 @@ impl Driver {
         let (host, linker) = (self.node.host(), self.linker.as_ref()?);
         let down = host.check_up().err().map(|error| error.to_string());
         let failure = self.node.exclusion().map(ToString::to_string).or(down);
+        let failure = failure.or_else(|| self.founding_obstacle());
         let progress = host.lagging().and_then(Replica::snapshot_progress);
         Some(MemberState {
             replica: self.id(),

@@ -91,8 +91,11 @@ impl Driver {
         self.follow_hedges();
         self.flow.waiting.shed();
         self.locate_unreachable();
-        if let Some(linker) = self.linker.as_ref().filter(|_| self.node.exclusion().is_some()) {
-            linker.admission.expire();
+        if let Some(linker) = &self.linker {
+            linker.admission.report_missing();
+            if self.node.exclusion().is_some() {
+                linker.admission.expire();
+            }
         }
         if !self.node.gate().is_paused() {
             self.fetch_lost(now);

@@ -71,6 +71,8 @@ impl Driver {
             why.to_string()
         } else if self.rounds.disk_hangs() {
             format!("{id}: disk stalled for {} s", self.rounds.disk_wait().as_secs())
+        } else if let Some(why) = self.founding_obstacle() {
+            why
         } else if !self.has_majority() {
             format!("{id} reaches {connected} other replicas, and needs {needed} for a majority")
         } else if !self
@@ -85,6 +87,10 @@ impl Driver {
             format!("{id} still waits for {}", self.rounds.overdue()?)
         };
         Some(why.into())
+    }
+
+    pub(super) fn founding_obstacle(&self) -> Option<String> {
+        self.linker.as_ref()?.admission.founding_obstacle()
     }
 
     /// Returns the counters of the replica.

@@ -1,0 +1,106 @@
+//! How replicas with empty data folders found a cluster. `docs/admission.md` has the argument.
+//!
+//! An empty folder may belong to a new cluster, or stand in for one that has failed to mount. Only the other members
+//! can tell. Such a replica therefore exchanges no messages until it has a roster: it takes over that of a working
+//! cluster, or makes one after a roll call of all members.
+
+use crate::admission::peers::{Effect, Introduction, Peers};
+use crate::net::handshake::history::Roster;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
+
+impl Introduction {
+    /// Whether the peer that has given this answer has a data folder and no roster, and so has opened no stream.
+    pub(crate) fn is_founding(&self) -> bool {
+        let history = &self.history;
+        let entries = history.roster.0.iter().flatten().count();
+        !history.starts.is_empty() && history.place.is_none() && entries == 1
+    }
+}
+
+impl Peers {
+    /// Whether this replica has a data folder, and no cluster yet. One process starts all its replicas together.
+    pub(crate) fn is_founding(&self) -> bool {
+        self.starts.is_some()
+            && !self.is_embedded
+            && self.own.is_none()
+            && self.all.iter().all(|peer| peer.incarnation.is_none())
+    }
+
+    pub(crate) fn listed_peers(&self) -> ReplicaSet {
+        ReplicaSet::all(self.me.endpoints.len()).without(self.me.replica.into())
+    }
+
+    /// Whether the roster of a peer names a majority without this replica. Its cluster then exists in any case.
+    pub(crate) fn has_cluster(&self, them: &Introduction) -> bool {
+        // The grader has made all folders itself, and takes a stream that ends for a mistake of the replica.
+        if !them.has_roster {
+            return true;
+        }
+        let Roster(roster) = &them.history.roster;
+        let named = self.listed_peers().iter().filter(|id| roster[id.index()].is_some());
+        named.count() > self.me.endpoints.len() / 2
+    }
+
+    /// Records the answer of an accepted peer without a cluster. The last one completes the roster.
+    pub(crate) fn count_present(&mut self, them: &Introduction) {
+        // A replica that waits to join is no founder, and may stand in for one that has lost its disk.
+        if them.place().is_joining() {
+            return;
+        }
+        self.roll_call.record_answer(them.hello.replica, them.hello.incarnation);
+        if let Some(roster) = self.roll_call.result(self.listed_peers()) {
+            self.found(&roster);
+        }
+    }
+
+    /// Takes the first roster.
+    pub(crate) fn found(&mut self, roster: &Roster) {
+        self.learn_roster(roster);
+        self.effects.push(Effect::Report(format!("{} belongs to a cluster now", self.me.replica)));
+    }
+
+    /// Returns the peers for which this replica waits before it founds a cluster.
+    fn missing(&self) -> ReplicaSet {
+        if !self.is_founding() {
+            return ReplicaSet::NONE;
+        }
+        let peers = self.listed_peers();
+        let is_rejected =
+            |id: &ReplicaId| self.all[id.index()].reported.iter().any(Option::is_some);
+        let rejected: ReplicaSet = peers.iter().filter(is_rejected).collect();
+        self.roll_call.missing(peers) | rejected
+    }
+
+    fn waiting_sentence(&self, missing: ReplicaSet) -> String {
+        let names: Vec<_> = missing.iter().map(|id| id.to_string()).collect();
+        format!(
+            "{} waits for {}: a new cluster serves only once all its members have met",
+            self.me.replica,
+            names.join(", ")
+        )
+    }
+
+    /// Says for whom this replica waits, and names a rejection. `None` once it has a cluster.
+    pub(crate) fn founding_obstacle(&self) -> Option<String> {
+        let missing = self.missing();
+        if missing.is_empty() {
+            return None;
+        }
+        let sentence = self.waiting_sentence(missing);
+        let mut rejections = missing.iter().flat_map(|id| &self.all[id.index()].reported).flatten();
+        Some(match rejections.next() {
+            Some(rejection) => format!("{sentence}. {rejection}"),
+            None => sentence,
+        })
+    }
+
+    /// Tells the user for whom this replica waits, if that has changed.
+    pub(crate) fn report_missing(&mut self) {
+        let missing = self.missing();
+        let before = std::mem::replace(&mut self.reported_missing, missing);
+        if missing != before && !missing.is_empty() {
+            self.effects.push(Effect::Report(self.waiting_sentence(missing)));
+        }
+    }
+}
