@@ -4,31 +4,43 @@
 //! before it destroys anything. It writes a file [during the run](OutputStream) or [at the
 //! end of the run](OutputFile).
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, IsTerminal, Write};
+use std::fs::{self, File, OpenOptions, Permissions};
+use std::io::{self, IsTerminal, Read, Write};
 use std::os::fd::AsFd;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+
+use tempfile::TempDir;
 
 use crate::files::atomic::{self, AtomicFile, Readers};
 use crate::files::claims::OutputTarget;
 use crate::files::streams::Blocking;
+use epaxos_server::storage::private;
 
 pub(crate) use crate::files::atomic::IfExists;
 pub(crate) use crate::files::claims::Claim;
 pub(crate) use crate::files::error::WriteError;
 
 impl Claim {
-    /// Opens the file for writing during the run.
+    /// Opens the file for writing during the run. A start may still fail, so an old file keeps its content until the
+    /// first write, and a new one remains only after that.
     pub(crate) fn stream(self, if_exists: IfExists) -> Result<OutputStream, WriteError> {
-        let file = match &self.target {
+        let (file, stage) = match &self.target {
             OutputTarget::Path(path) if if_exists == IfExists::Keep && path.is_file() => {
                 return Err(WriteError::Exists(self.name.clone()));
             }
-            OutputTarget::Path(path) => File::create(path),
-            OutputTarget::Descriptor(number) => open_descriptor(*number),
+            OutputTarget::Path(path) => {
+                let stage = match fs::metadata(path) {
+                    Ok(metadata) if metadata.is_file() => StreamStage::Old,
+                    Ok(_) => StreamStage::InUse,
+                    Err(_) => StreamStage::New(path.clone()),
+                };
+                (OpenOptions::new().write(true).create(true).truncate(false).open(path), stage)
+            }
+            OutputTarget::Descriptor(number) => (open_descriptor(*number), StreamStage::InUse),
         };
         match file {
-            Ok(file) => Ok(OutputStream { file, claim: self }),
+            Ok(file) => Ok(OutputStream { file, stage, claim: self }),
             Err(source) => Err(self.failed(source)),
         }
     }
@@ -70,10 +82,38 @@ impl Claim {
 #[derive(Debug)]
 pub struct OutputStream {
     file: File,
+    stage: StreamStage,
     claim: Claim,
 }
 
+/// What the file of a stream contains.
+#[derive(Debug)]
+enum StreamStage {
+    /// Nothing: this process has created it at this path.
+    New(PathBuf),
+    /// The content that the run replaces.
+    Old,
+    /// The output of the run. A pipe or a device has nothing else.
+    InUse,
+}
+
+impl Drop for OutputStream {
+    fn drop(&mut self) {
+        // An empty recording would block the next attempt.
+        if let StreamStage::New(path) = &self.stage {
+            fs::remove_file(path).ok();
+        }
+    }
+}
+
 impl OutputStream {
+    fn begin(&mut self) -> io::Result<()> {
+        match std::mem::replace(&mut self.stage, StreamStage::InUse) {
+            StreamStage::Old => self.file.set_len(0).map_err(|error| self.with_name(error)),
+            StreamStage::New(_) | StreamStage::InUse => Ok(()),
+        }
+    }
+
     fn with_name(&self, error: io::Error) -> io::Error {
         io::Error::new(error.kind(), self.claim.failed(error).to_string())
     }
@@ -81,6 +121,7 @@ impl OutputStream {
 
 impl Write for OutputStream {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.begin()?;
         Blocking(&self.file).write(bytes).map_err(|error| match error.kind() {
             // `write_all` retries after this error.
             io::ErrorKind::Interrupted => error,
@@ -115,10 +156,14 @@ enum WriteMethod {
 impl OutputFile {
     /// Writes the file.
     pub(crate) fn write(self, contents: &[u8]) -> Result<(), WriteError> {
+        self.write_for(Readers::Usual, contents)
+    }
+
+    fn write_for(self, readers: Readers, contents: &[u8]) -> Result<(), WriteError> {
         let Self { method, claim } = self;
         let written = match method {
             WriteMethod::Rename(path, if_exists) => {
-                atomic::write(&path, contents, Readers::Usual, if_exists)
+                atomic::write(&path, contents, readers, if_exists)
             }
             WriteMethod::InPlace(path) => fs::write(path, contents),
             WriteMethod::Stream(file) => Blocking(file).write_all(contents),
@@ -132,9 +177,24 @@ impl OutputFile {
     }
 }
 
+/// Whether a file that an output would replace begins with this text.
+pub(crate) fn begins_with(path: &Path, text: &str) -> bool {
+    let mut start = vec![0; text.len()];
+    // To open a pipe would wait for its writer.
+    path.is_file()
+        && File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
+        && start == text.as_bytes()
+}
+
 /// Creates a folder with its parents, unless it exists.
 pub(crate) fn create_folder(path: &Path) -> Result<(), WriteError> {
     fs::create_dir_all(path).map_err(|source| WriteError::Failed { name: path.to_owned(), source })
+}
+
+/// Creates a folder among the temporary files of the system, which all users share. Only its owner can open it.
+pub(crate) fn temporary_folder(prefix: &str) -> io::Result<TempDir> {
+    let permissions = Permissions::from_mode(private::FOLDER_MODE);
+    tempfile::Builder::new().prefix(prefix).permissions(permissions).tempdir()
 }
 
 /// Writes a new file that only its owner can read. `role` names the file, for error messages.
@@ -144,19 +204,21 @@ pub(crate) fn write_secret(role: &str, path: &Path, contents: &[u8]) -> Result<(
         .map_err(|source| claim.failed(source))
 }
 
-/// Writes a new file with the first free number in its name. Returns the name.
+/// Writes a new file with the first free number in its name. Returns the name. Among the temporary files of the
+/// system, only its owner can read it.
 pub(crate) fn write_numbered(
     folder: &Path,
     stem: &str,
     extension: &str,
     contents: &str,
 ) -> Result<String, WriteError> {
+    let readers = if folder == std::env::temp_dir() { Readers::Owner } else { Readers::Usual };
     let mut number = 1;
     loop {
         let path = folder.join(format!("{stem}-{number}.{extension}"));
         let written = Claim::new("a numbered file", &path)
             .and_then(|claim| claim.file(IfExists::Keep))
-            .and_then(|file| file.write(contents.as_bytes()));
+            .and_then(|file| file.write_for(readers, contents.as_bytes()));
         match written {
             Ok(()) => return Ok(path.strip_prefix(".").unwrap_or(&path).display().to_string()),
             Err(error @ WriteError::Failed { .. }) => return Err(error),

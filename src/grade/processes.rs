@@ -14,13 +14,13 @@ use std::fs::{self, File};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Stdio};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
 
 use crate::config::Endpoint;
+use crate::files::output::temporary_folder;
 use crate::grade::processes::error_output::ErrorOutput;
 use crate::grade::processes::filling::fill_in;
 use crate::grade::processes::log::Log;
@@ -71,17 +71,12 @@ impl Processes {
     ) -> Result<Self, String> {
         let program = std::env::current_exe();
         let program = program.map_err(|error| format!("cannot find this program: {error}"))?;
-        let number = CLUSTERS.fetch_add(1, Ordering::Relaxed);
-        let folder = format!("epaxos-grade-{}-{number}", std::process::id());
-        let folder = std::env::temp_dir().join(folder);
-        let failed = |error| format!("cannot write to {}: {error}", folder.display());
-        // The command may change its working directory before it reads the configuration.
-        let folder = std::path::absolute(&folder).map_err(failed)?;
-        let failed = |error| format!("cannot write to {}: {error}", folder.display());
+        let folder = temporary_folder(&format!("epaxos-grade-{}-", std::process::id()));
+        let temporary = std::env::temp_dir();
+        let failed = |error| format!("cannot write to {}: {error}", temporary.display());
+        // The path is absolute, so the command may change its working directory before it reads the configuration.
+        let folder = folder.map_err(failed)?.keep();
         running().folders.insert(folder.clone());
-        // An earlier process with the same id may have left files.
-        fs::remove_dir_all(&folder).ok();
-        fs::create_dir_all(&folder).map_err(failed)?;
         for (id, endpoints) in configurations.iter().enumerate() {
             let listed = endpoints.iter().map(|endpoint| {
                 // The original format has ports as strings, and its readers expect them.
@@ -331,9 +326,6 @@ fn running() -> MutexGuard<'static, Running> {
 
 static RUNNING: Mutex<Running> =
     Mutex::new(Running { supervisors: BTreeMap::new(), folders: BTreeSet::new() });
-
-/// The number of clusters that this process has created.
-static CLUSTERS: AtomicU64 = AtomicU64::new(0);
 
 fn is_listening(endpoint: &str) -> bool {
     let addresses = endpoint.to_socket_addrs().into_iter().flatten();

@@ -13,6 +13,7 @@ use flate2::bufread::ZlibDecoder;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::{Deserialize, Serialize};
 
+use crate::files::output::temporary_folder;
 use crate::files::output::{Claim, IfExists, WriteError};
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::finding::Cause;
@@ -82,7 +83,7 @@ impl SavedFailure {
         content.extend(pack_events(cluster.events().cloned()));
         let encoded = BASE64_STANDARD.encode(compress_to_vec_zlib(&content, COMPRESSION));
         let bytes = [FIRST_LINE, encoded.as_bytes(), b"\n"].concat();
-        let temporary = || tempfile::Builder::new().prefix("epaxos-failure-").tempdir();
+        let temporary = || temporary_folder("epaxos-failure-");
         let file = match folder {
             Some(folder) => folder.join(FILE),
             None => temporary().map_err(|error| error.to_string())?.keep().join(FILE),

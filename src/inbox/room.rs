@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
+use crate::files::output::temporary_folder;
 use crate::inbox::archive::{ArchiveError, Usage};
 use crate::inbox::item::resolved;
 
@@ -34,7 +35,7 @@ impl Room {
         let mut folder = self.folder.borrow_mut();
         let folder = match &mut *folder {
             Some(existing) => existing,
-            absent => absent.insert(TempDir::with_prefix("epaxos-class-")?),
+            absent => absent.insert(temporary_folder("epaxos-class-")?),
         };
         TempDir::with_prefix_in("", folder)
     }

@@ -23,6 +23,7 @@ use epaxos_screens::Wins;
 use epaxos_screens::app::App;
 use epaxos_screens::context::LessonProgress;
 use epaxos_screens::theme::Theme;
+use epaxos_server::storage::private;
 
 /// The state folder.
 #[derive(Clone, Debug)]
@@ -71,7 +72,7 @@ pub struct UserState {
 impl StateFolder {
     /// Reads the state. It is empty before the first start.
     pub fn load(&self) -> anyhow::Result<UserState> {
-        self.read("state.json")
+        self.read(STATE)
     }
 
     /// Reads the wins of all monitors.
@@ -81,8 +82,15 @@ impl StateFolder {
 
     /// Keeps other monitors from replacing a file that this one has read, if the file system has locks.
     fn lock(&self) -> Option<File> {
-        fs::create_dir_all(&self.path).ok()?;
+        private::create_folder(&self.path).ok()?;
+        self.make_private();
         File::open(&self.path).ok().filter(|folder| folder.lock().is_ok())
+    }
+
+    /// Closes the folder to other users. An earlier release has left it open.
+    fn make_private(&self) {
+        private::tighten_if_ours(&self.path, |name| [STATE, WINS, RUNS].contains(&name));
+        private::tighten_if_ours(&self.path.join(RUNS), |name| name.starts_with("run-"));
     }
 
     /// Adds wins to those of all monitors, and returns all. Keeps a file that it cannot read.
@@ -124,7 +132,7 @@ impl StateFolder {
         state.history.splice(0..0, app.prompt.history().cloned());
         state.theme = theme.or(state.theme);
         LessonProgress::merge(&mut state.lessons, &start.lessons, &app.context.settings.lessons);
-        write(&self.path, "state.json", &serde_json::to_vec(&state)?).and(run).map(drop)
+        write(&self.path, STATE, &serde_json::to_vec(&state)?).and(run).map(drop)
     }
 
     /// Saves the run of a monitor. Returns false if it is not a run to save.
@@ -139,7 +147,7 @@ impl StateFolder {
 
     fn save_run(&self, run: &SavedRun, kind: RunKind) -> anyhow::Result<()> {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
-        let folder = self.path.join("runs");
+        let folder = self.path.join(RUNS);
         let name = |kind: RunKind| format!("run-{now:020}{}", kind.name_ending());
         let content = serde_json::to_vec(run)?;
         // A run that the user has resumed and only looked at keeps its file and its kind. A copy would remove
@@ -163,7 +171,7 @@ impl StateFolder {
 
     /// Returns the files of the saved runs, newest first.
     pub fn runs(&self) -> Vec<PathBuf> {
-        let entries = fs::read_dir(self.path.join("runs")).into_iter().flatten().flatten();
+        let entries = fs::read_dir(self.path.join(RUNS)).into_iter().flatten().flatten();
         let runs = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("run-"));
         let mut files: Vec<_> = runs.map(|entry| entry.path()).collect();
         files.sort_by(|one, other| other.cmp(one));
@@ -180,7 +188,7 @@ fn has_content(file: &Path, content: &[u8]) -> bool {
 /// Replaces a file as a whole. A claim would refuse that, because the file is also an input.
 fn write(folder: &Path, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
     let written = || {
-        fs::create_dir_all(folder)?;
+        private::create_folder(folder)?;
         let limit = FileKind::Recording.limit();
         if bytes.len() as u64 > limit {
             return Err(io::Error::other(format!("{name} would exceed {}", size(limit))));
@@ -190,7 +198,9 @@ fn write(folder: &Path, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
     written().with_context(|| format!("cannot save to {}", folder.display()))
 }
 
+const STATE: &str = "state.json";
 const WINS: &str = "wins.json";
+const RUNS: &str = "runs";
 
 /// The total size from which older runs of a kind are removed.
 const RUN_BYTES_MAX: u64 = 100_000_000;

@@ -62,6 +62,7 @@ const OPENS_FILES: &[(&str, &str)] = &[
     ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
     ("grade/submission/program.rs", "reads the first line of a program, which may be a binary"),
     ("storage/folder.rs", "creates the data folder and lists its files"),
+    ("storage/private.rs", "lists a folder, to tell whether it is ours"),
     ("live/starved.rs", "tests whether the system can open another file"),
     ("tui/state_folder.rs", "lists and replaces its own files, which no user names"),
 ];

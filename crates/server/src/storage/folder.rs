@@ -1,12 +1,14 @@
 //! The folder of a replica in the file system.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::storage::error::StorageCause;
 use crate::storage::locked_file::LockedFile;
+use crate::storage::private;
 use crate::storage::record_file::HEAD_BYTES;
 use crate::world;
 use crate::world::medium::Medium;
@@ -70,9 +72,13 @@ pub(super) fn create(folder: &Path, path: &Path) -> Result<(), StorageCause> {
         return Err(StorageCause::Restoring);
     }
     check_level(folder, path)?;
-    fs::create_dir_all(path)?;
+    private::create_folder(path)?;
     for name in FILES {
-        OpenOptions::new().append(true).create(true).open(path.join(name))?;
+        OpenOptions::new()
+            .append(true)
+            .create(true)
+            .mode(private::FILE_MODE)
+            .open(path.join(name))?;
     }
     // Each of these folders may be new, and must not vanish after a power failure.
     for (depth, ancestor) in path.canonicalize()?.ancestors().enumerate() {
@@ -83,6 +89,17 @@ pub(super) fn create(folder: &Path, path: &Path) -> Result<(), StorageCause> {
         }
     }
     Ok(())
+}
+
+/// Closes the folder `path` of a replica to other users. A mount point, a copy or an earlier release leaves it open.
+pub(super) fn make_private(folder: &Path, path: &Path) {
+    if world::current().is_none() {
+        private::tighten_if_ours(folder, |name| name.starts_with("replica-"));
+        private::tighten(path);
+        for name in FILES {
+            private::tighten(&path.join(name));
+        }
+    }
 }
 
 /// Checks that the data folder is neither one level too deep nor too high for a new folder `path`.
@@ -98,7 +115,7 @@ pub(super) fn check_level(folder: &Path, path: &Path) -> Result<(), StorageCause
 
 /// Creates the folder of a replica, and locks it against another restore.
 pub(super) fn lock_unused(path: &Path) -> Result<LockedFile, StorageCause> {
-    fs::create_dir_all(path)?;
+    private::create_folder(path)?;
     let folder = LockedFile::exclusive(File::open(path)?)?;
     check_unused(path).map(|()| folder)
 }

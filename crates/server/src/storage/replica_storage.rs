@@ -110,7 +110,8 @@ impl ReplicaStorage {
     pub fn open(folder: &Path, identity: StorageIdentity) -> Result<Self, StorageError> {
         let path = replica_folder(folder, identity.replica);
         let media = folder::create(folder, &path).and_then(|()| folder::open(&path, true));
-        media.and_then(|media| Self::open_as(&path, media, identity)).map_err(|cause| {
+        let storage = media.and_then(|media| Self::open_as(&path, media, identity));
+        storage.inspect(|_| folder::make_private(folder, &path)).map_err(|cause| {
             let is_outer = matches!(cause, StorageCause::NotDataFolder);
             StorageError { path: if is_outer { folder.to_owned() } else { path }, cause }
         })

@@ -11,7 +11,7 @@ use crate::net::handshake::history::Starts;
 use crate::storage::checkpoint::{self, CheckpointWriter};
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::folder::{
-    FILES, RESTORING, check_level, check_unused, lock_unused, replica_folder,
+    FILES, RESTORING, check_level, check_unused, lock_unused, make_private, replica_folder,
 };
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
@@ -44,6 +44,7 @@ pub fn restore(
         for name in FILES {
             fs::rename(replica_folder(&inner, identity.replica).join(name), path.join(name))?;
         }
+        make_private(folder, &path);
         locked.file().sync_all()?;
         Ok(fs::remove_dir_all(&inner)?)
     };
