@@ -1,32 +1,27 @@
 //! `epaxos-tui backup` and `epaxos-tui restore`.
 
 mod download;
+mod folders;
 mod progress;
 
 use std::fmt::Display;
-use std::fs::File;
-use std::io::{self, BufWriter, Write};
-use std::path::{Path, PathBuf};
+use std::io::{self, Write};
+use std::path::Path;
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::Context;
 
 use self::download::Target;
 use self::progress::Progress;
 use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
-use crate::cli::error::UsageError;
 use crate::cli::files::write_error;
 use crate::cli::output::print;
 use crate::files::large::{self, NewFile};
-use crate::files::streams::{self, Blocking};
-use epaxos_protocol::epoch::Standing;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::backup_file::{BackupHeader, BackupItem, BackupReader, BackupWriter};
-use epaxos_server::storage::error::StorageCause;
+use crate::files::streams;
+use epaxos_server::net::backup_file::{BackupHeader, BackupReader};
 use epaxos_server::storage::identity::StorageIdentity;
-use epaxos_server::storage::replica_storage::{has_data, replica_folder, replica_folders};
+use epaxos_server::storage::replica_storage::replica_folder;
 use epaxos_server::storage::restore;
-use epaxos_server::storage::survivor::Survivor;
 
 /// Writes a backup. A file gets its name only when it is complete and on the disk.
 pub(crate) fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
@@ -35,7 +30,7 @@ pub(crate) fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
     let stream = large::open_stream("the backup", path).map_err(write_error)?;
     let progress = Progress::new()?;
     let write = |target: Target<'_>| match &arguments.data {
-        Some(data) => from_folder(data, target.file(), &progress),
+        Some(data) => folders::back_up(data, target.file(), &progress),
         None => download::from_cluster(arguments, target, &progress),
     };
     let summary = |name: &dyn Display, (header, replica)| {
@@ -60,68 +55,6 @@ pub(crate) fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
 /// Returns the name of a file for messages. `dash` is what `-` means.
 fn name(path: &Path, dash: &str) -> String {
     if path == Path::new("-") { dash.to_owned() } else { path.display().to_string() }
-}
-
-fn from_folder(
-    data: &Path,
-    file: &File,
-    progress: &Progress,
-) -> anyhow::Result<(BackupHeader, ReplicaId)> {
-    let path = only_replica(data)?;
-    progress.begin(format!("reading {}", path.display()), 1);
-    let Survivor { replica, contents, blocked, undecided, standing } =
-        Survivor::read(&path).map_err(|error| match error.cause {
-            StorageCause::InUse => anyhow!(
-                "another process uses {}; stop the replica, or copy the running cluster with --config",
-                path.display()
-            ),
-            _ => error.into(),
-        })?;
-    match standing {
-        Standing::Joining => {
-            bail!("{replica} waits to join, and has no data; use the folder of a member")
-        }
-        Standing::Removed(by) => progress.warn(&format!(
-            "epoch {} has removed {replica}, so all later writes are missing",
-            by.number
-        )),
-        Standing::Member => {}
-    }
-    let header = BackupHeader::new(contents.values.len() as u64, contents.writes.len() as u64)?;
-    progress.begin("writing".to_owned(), header.items());
-    let mut writer = BackupWriter::begin(BufWriter::new(Blocking(file)), header)?;
-    for item in BackupItem::all(contents.values, contents.writes) {
-        progress.advance(1)?;
-        writer.add(item)?;
-    }
-    writer.target.flush()?;
-    progress
-        .warn(&format!("answered writes are missing if their commit has not reached {replica}"));
-    if blocked + undecided > 0 {
-        progress.warn(&format!(
-            "the backup leaves out writes in the log of {replica}: {undecided} undecided, and {blocked} \
-             committed whose order depends on an undecided instance"
-        ));
-    }
-    Ok((header, replica))
-}
-
-/// Returns the folder of the replica that `data` names, or of the only one in it.
-fn only_replica(data: &Path) -> anyhow::Result<PathBuf> {
-    let name = data.display();
-    let unreadable = || format!("cannot read {name}");
-    if has_data(data).with_context(unreadable)? {
-        return Ok(data.to_owned());
-    }
-    match &replica_folders(data).with_context(unreadable)?[..] {
-        [] => bail!("{name} contains no data of a replica"),
-        [only] => Ok(only.clone()),
-        [first, ..] => bail!(UsageError(format!(
-            "{name} contains several replicas; name one, such as {}. 'epaxos-tui data' shows which \
-             has executed the most instances",
-            first.display()
-        ))),
-    }
 }
 
 /// Prepares a replica of a new cluster. Holds only one item of the backup in memory.

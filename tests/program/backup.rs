@@ -87,7 +87,7 @@ pub fn check_backup(file: &Path, replicas: usize) {
 /// A backup of R0 changes none of its files, and restores the same store.
 pub fn check_backup_of_folder(old: &ProcessCluster) {
     let before = files(&old.file("data/replica-0"));
-    old.asserted("backup copy --data data/replica-0").success().stderr(contains("are missing if"));
+    old.asserted("backup copy --data data/replica-0").success();
     assert_eq!(files(&old.file("data/replica-0")), before);
     let new = ProcessCluster::stopped(3);
     new.restore_from(&old.file("copy"), 0).success();
@@ -147,15 +147,25 @@ fn long_replicas_with_another_beginning_are_rejected() {
     let embedded = cluster.command("run - --replicas 3 --data data").write_stdin("").assert();
     embedded.failure().stderr(contains("does not contain the state of R2"));
     (0..2).for_each(|id| cluster.start_replica(id));
-    for (data, how) in [("old", "without a"), ("empty", "without a"), ("different", "with")] {
+    let strangers = [("old", "without a"), ("empty", "without a"), ("different", "with")];
+    for (data, how) in strangers {
+        let stranger = Process::durable(2, &cluster.config, &cluster.file(data));
+        stranger.wait_for_line(&format!("R2 began {how} backup"));
+        cluster.asserted("status").code(1).stdout(contains("R0 waits for R2: "));
+    }
+    cluster.restore_from(&sample(), 2).success();
+    cluster.start_replica(2);
+    assert_eq!(cluster.answer_line(2, "get x --raw"), "last");
+    cluster.answer_line(1, "get x");
+
+    // Only a cluster that has served expels them.
+    cluster.stop(2);
+    for (data, how) in strangers {
         let mut stranger = Process::durable(2, &cluster.config, &cluster.file(data));
         assert_eq!(stranger.wait_for_end().code(), Some(1));
         stranger.wait_for_line(&format!("R2 began {how} backup"));
         assert_eq!(cluster.answer_line(0, "get x --raw"), "last");
     }
-    cluster.restore_from(&sample(), 2).success();
-    cluster.start_replica(2);
-    assert_eq!(cluster.answer_line(2, "get x --raw"), "last");
 
     // A backup has no votes, so it does not bring back a replica that has taken part.
     cluster.kill(2);
@@ -172,7 +182,6 @@ fn a_refused_command_changes_nothing() {
     let before = files(cluster.folder.path());
     for (line, code, message) in [
         ("backup good --data data/replica-0", 2, "already exists"),
-        ("backup new --data data", 2, "several replicas"),
         ("backup new --data absent", 1, "no data of a replica"),
         ("backup absent/new --data data/replica-0", 1, "cannot write absent/new"),
         ("backup new --timeout 100ms", 1, "no replica has sent a backup"),
@@ -286,6 +295,6 @@ fn a_backup_passes_through_pipes() {
     shell(&cluster, "head -c 70 copy | restore").code(1).stderr(contains("cut short"));
     let closed = "mkfifo closed; exec 3<> closed 4> closed 3<&-; \"$0\" backup - >&4";
     shell(&cluster, closed).code(1).stderr(contains("no whole backup written to standard output"));
-    cluster.stop(0);
-    shell(&cluster, "\"$0\" backup - --data data/replica-0 | restore").success();
+    (0..3).for_each(|id| cluster.stop(id));
+    shell(&cluster, "\"$0\" backup - --data data | restore").success();
 }

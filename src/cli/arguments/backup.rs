@@ -22,7 +22,7 @@ pub(crate) struct BackupArguments {
     /// The part of the configuration that the cluster uses.
     #[command(flatten)]
     pub first: FirstReplicas,
-    /// Copy the stopped replica in FOLDER instead; answered writes may be missing
+    /// Copy the stopped replicas in FOLDER instead; it takes a majority to have every answered write
     #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath, conflicts_with_all = ["config", "replicas", "timeout", "tls-ca"])]
     pub data: Option<PathBuf>,
     /// Ask the next replica when one is silent for TIME
@@ -56,7 +56,7 @@ pub(crate) struct RestoreArguments {
 pub(crate) const BACKUP_EXAMPLES: &str = "\
 Examples:
   epaxos-tui backup monday.backup --config config.json
-  epaxos-tui backup last.backup --data data/replica-0
+  epaxos-tui backup last.backup --data data
   epaxos-tui backup - | gzip > monday.gz";
 
 /// The end of the help text of `restore`.

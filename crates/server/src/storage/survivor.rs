@@ -1,59 +1,130 @@
-//! What the folder of one stopped replica knows of the store.
+//! What the folders of stopped replicas know of the store, together.
 
 use std::path::Path;
 
+use crate::net::handshake::LogIncarnation;
+use crate::net::handshake::history::Roster;
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
+use crate::storage::reunion::Reunion;
 use epaxos_protocol::command::{Payload, StateMachine};
-use epaxos_protocol::epoch::Standing;
+use epaxos_protocol::epoch::{Incarnation, Standing};
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::journal::StoredContents;
-use epaxos_protocol::replica::Options;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::{Options, Replica};
 
-/// The store of a stopped replica, and the writes in its log that the store lacks.
+/// The verified folder of a stopped replica. No replica can start with it while this exists.
 #[derive(Debug)]
 pub struct Survivor {
-    /// The replica.
+    storage: ReplicaStorage,
+    host: Restartable<Store>,
+    /// Empty if it has never belonged to a cluster.
+    roster: Roster,
+}
+
+/// The store that survivors have rebuilt, and the writes in their logs that it lacks.
+#[derive(Debug)]
+pub struct Salvage {
+    /// The replica that has come furthest.
     pub replica: ReplicaId,
-    /// The store after all committed instances whose order the replica knows.
+    /// Its store, after all committed instances whose order it knows.
     pub contents: StoredContents,
     /// The committed writes that wait for the decision of another instance.
     pub blocked: usize,
-    /// The writes whose decision the replica does not know.
+    /// The writes whose decision it does not know.
     pub undecided: usize,
-    /// Whether the replica was a member when it stopped.
+    /// Whether it is a member.
     pub standing: Standing,
+    /// The survivors that are members of its epoch.
+    pub members: ReplicaSet,
+    /// Whether they are a majority. They then have every answered write.
+    pub is_majority: bool,
 }
 
 impl Survivor {
     /// Reads and verifies the folder of a replica. Changes no file.
     pub fn read(path: &Path) -> Result<Self, StorageError> {
         let storage = ReplicaStorage::inspect(path)?;
-        let StorageIdentity { replica, replicas, .. } = storage.identity();
-        let options = Options::new(replica, replicas);
-        let mut host = Restartable::stored(options.clone(), storage.load(&options)?);
-        // A restart executes all that is ready. Beyond that, a comparison could get another result
-        // than its client has seen.
-        host.restart_checked(Time::default(), &mut Vec::new())
-            .map_err(|violation| storage.error(StorageCause::State { replica, violation }))?;
+        let StorageIdentity { replica, replicas, incarnation } = storage.identity();
+        let options = Options { observed: false, ..Options::new(replica, replicas) };
+        let host = Restartable::stored(options.clone(), storage.load(&options)?);
+        let mut roster = Roster::default();
+        for (peer, incarnation) in storage.peers()? {
+            roster.0[peer.index()] = Some(LogIncarnation(incarnation));
+        }
+        if !roster.is_empty() && host.membership().incarnation == Incarnation::FOUNDER {
+            roster.0[replica.index()] = Some(LogIncarnation(incarnation));
+        }
+        Ok(Self { storage, host, roster })
+    }
+
+    /// Whether it has belonged to a cluster.
+    pub fn has_cluster(&self) -> bool {
+        !self.roster.is_empty()
+    }
+
+    /// Whether it began with a backup.
+    pub fn is_restored(&self) -> bool {
+        self.storage.starts().origin.is_some()
+    }
+
+    /// Whether both belong to one cluster. A folder that has replaced a lost one without a membership change does not.
+    pub fn is_kin_of(&self, other: &Self) -> bool {
+        let mut pairs = self.roster.0.iter().zip(other.roster.0);
+        self.roster.overlaps(&other.roster)
+            && pairs.all(|(own, other)| own.zip(other).is_none_or(|(own, other)| own == other))
+    }
+
+    /// Restarts it in memory with these survivors of its cluster, and returns their store. Changes no file.
+    pub fn salvage(self, kin: Vec<Self>) -> Result<Salvage, StorageError> {
+        let mut reunion = Reunion::default();
+        let mut locked = Vec::new();
+        for Self { storage, host, .. } in kin.into_iter().chain([self]) {
+            let replica = host.id();
+            let invalid = |violation| storage.error(StorageCause::State { replica, violation });
+            reunion.add(host).map_err(invalid)?;
+            locked.push(storage);
+        }
+        reunion.settle();
+        Ok(Salvage::of(&reunion))
+    }
+}
+
+impl Salvage {
+    fn of(reunion: &Reunion) -> Self {
+        let progress = |host: &&Restartable<Store>| {
+            let own = host.membership();
+            (own.is_member(), own.number(), host.replica().map_or(0, Replica::executed))
+        };
+        let host = reunion.hosts().rev().max_by_key(progress).expect("a survivor has come");
+        let own = host.membership();
+        let is_present = |other: &&Restartable<Store>| {
+            other.membership().is_member() && other.membership().number() == own.number()
+        };
+        let members: ReplicaSet = reunion.hosts().filter(is_present).map(Restartable::id).collect();
         let writes_in = |phases: &[Phase]| {
             let instances = host.durable().instances.iter().map(|(_, instance)| instance);
             let instances = instances.filter(|instance| phases.contains(&instance.phase));
             let payloads = instances.filter_map(|instance| instance.payload.as_ref());
             let commands = payloads.flat_map(Payload::commands);
-            commands.filter(|it| it.operation.is_write() && !it.is_sweep()).count()
+            commands.filter(|command| command.operation.is_write() && !command.is_sweep()).count()
         };
-        let blocked = writes_in(&[Phase::Committed]);
-        let undecided = writes_in(&[Phase::Initial, Phase::PreAccepted, Phase::Accepted]);
-        let store = host.durable_store().expect("it has just restarted");
-        let standing = host.membership().standing.clone();
-        drop(host);
-        let (values, writes) = (store.machine().contents(), store.writes());
-        let contents = StoredContents { executed: 0, values, writes };
-        Ok(Self { replica, contents, blocked, undecided, standing })
+        // All that is ready is executed. Beyond that, a comparison could get another result than its client has seen.
+        let store = host.durable_store().expect("it has restarted");
+        let values = store.machine().contents();
+        Self {
+            replica: host.id(),
+            contents: StoredContents { executed: 0, values, writes: store.writes() },
+            blocked: writes_in(&[Phase::Committed]),
+            undecided: writes_in(&[Phase::Initial, Phase::PreAccepted, Phase::Accepted]),
+            standing: own.standing.clone(),
+            members,
+            is_majority: members.len() >= host.options().quorums.slow(),
+        }
     }
 }
