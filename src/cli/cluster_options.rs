@@ -41,13 +41,15 @@ pub(crate) fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<C
     let config = arguments.config.as_deref().map(|path| read_config(path, arguments.replicas));
     let config = config.transpose()?;
     let replicas = config.as_ref().map(|config| config.endpoints.len()).or(arguments.replicas);
+    // Without a configuration, the replicas have no address that others should know.
+    let is_open = arguments.insecure && config.is_some();
     Ok(ClusterOptions {
         endpoints: config.as_ref().map(Config::addresses),
         spare_endpoints: config.map(|config| config.spare).unwrap_or_default(),
         paused: arguments.paused,
         separate_commands: !arguments.behaviour.batch,
         data: arguments.data.clone(),
-        access: if arguments.insecure { AccessPolicy::Everyone } else { AccessPolicy::Local },
+        access: if is_open { AccessPolicy::Everyone } else { AccessPolicy::Local },
         ..cluster_options(replicas, REPLICAS_DEFAULT, &arguments.behaviour)?
     })
 }

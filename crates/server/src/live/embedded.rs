@@ -27,7 +27,8 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
 
-use crate::replica::options::{ClusterOptions, StartError, check_address, listen};
+use crate::replica::options::{ClusterOptions, StartError, check_address, listen, listen_error};
+use crate::security::credentials::AccessPolicy;
 
 /// A running cluster.
 #[derive(Debug)]
@@ -99,6 +100,10 @@ impl EmbeddedCluster {
         Ok(())
     }
 
+    pub(super) fn has_folder(&self) -> bool {
+        self.options.data.is_some()
+    }
+
     /// Returns the replicas that run, members or not.
     pub(super) fn replicas(&self) -> &BTreeMap<ReplicaId, ReplicaHandle> {
         &self.replicas
@@ -168,6 +173,11 @@ fn bind(options: &ClusterOptions, id: ReplicaId) -> Result<(Port, String), Start
     let listener = listen(id, listed.map_or(LOOPBACK, String::as_str))?;
     let endpoint = listed.cloned().map_or_else(|| local(&listener), Ok)?;
     options.check_access(id, &endpoint, &listener)?;
+    // Nobody has chosen this port, so no other process has a reason to call it.
+    if options.endpoints.is_none() && options.access == AccessPolicy::Local {
+        let private = listener.into_private();
+        return Ok((private.map_err(|error| listen_error(id, endpoint.clone(), error))?, endpoint));
+    }
     Ok((listener, endpoint))
 }
 

@@ -13,6 +13,7 @@ use tower::util::MapResponse;
 
 use crate::net::answer_size;
 use crate::net::batching::Batching;
+use crate::net::busy::BUSY;
 use crate::net::deadline::MAY_TAKE_EFFECT;
 use crate::net::limited_list::LimitedList;
 use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
@@ -29,7 +30,7 @@ use epaxos_protocol::node::WatchUpdate;
 /// Why a call failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
-    /// The client could not connect. The replica has not received the request.
+    /// The client could not connect, or the replica has no room for the call. It has not received the request.
     #[error("{0}")]
     NotConnected(String),
     /// The replica went down before it answered, or serves no clients at present. The request may
@@ -282,6 +283,9 @@ impl From<Status> for CallError {
         match status.code() {
             _ if has_cause::<TrustError>(&status) => Self::Untrusted(why),
             Code::PermissionDenied => Self::Untrusted(why),
+            Code::ResourceExhausted if BUSY.is_set(status.metadata()) => Self::NotConnected(why),
+            // Only an error of the transport has a cause. tonic gives this code to the GOAWAY of a full replica.
+            Code::ResourceExhausted if status.source().is_some() => Self::Unreachable(why),
             Code::InvalidArgument
             | Code::OutOfRange
             | Code::ResourceExhausted
@@ -346,6 +350,14 @@ const ANSWER_MAX: usize = BATCH_MAX * (VALUE_MAX + IDENTITY_MAX + answer_size::F
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_busy_replica_has_not_received_a_request_and_a_full_store_rejects_it() {
+        let busy = CallError::from(crate::net::busy::busy("no room".to_owned()));
+        assert_eq!(busy, CallError::NotConnected("no room".to_owned()));
+        let full = CallError::from(Status::resource_exhausted("the store is full"));
+        assert_eq!(full, CallError::Rejected("the store is full".to_owned()));
+    }
 
     #[test]
     fn the_code_of_a_status_says_whether_a_call_has_expired() {

@@ -65,7 +65,8 @@ async fn answer(
     request: Request<Incoming>,
     pages: HttpPages,
 ) -> Result<Response<String>, Infallible> {
-    let (status, content_type, text) = if request.method() == Method::GET {
+    // hyper leaves out the body of an answer to HEAD.
+    let (status, content_type, text) = if [Method::GET, Method::HEAD].contains(request.method()) {
         match pages(request.uri().path().to_owned()).await {
             Some(HttpPage { is_ok: true, content_type, text }) => {
                 (StatusCode::OK, content_type, text)
@@ -76,11 +77,12 @@ async fn answer(
             None => (StatusCode::NOT_FOUND, PLAIN_TEXT, "there is no such page\n".to_owned()),
         }
     } else {
-        (StatusCode::METHOD_NOT_ALLOWED, PLAIN_TEXT, "use GET\n".to_owned())
+        (StatusCode::METHOD_NOT_ALLOWED, PLAIN_TEXT, "use GET or HEAD\n".to_owned())
     };
     let mut response = Response::new(text);
     *response.status_mut() = status;
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
+    response.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
     Ok(response)
 }
 

@@ -39,7 +39,7 @@ use tower::util::BoxCloneSyncService;
 use tower::{BoxError, ServiceExt, service_fn};
 
 use crate::net::limits::{FRAME_MAX, WINDOW};
-use crate::net::tls;
+use crate::net::{own_process, tls};
 use crate::security::credentials::Credentials;
 use crate::world::{self, Socket, Spawner};
 use epaxos_protocol::id::ReplicaId;
@@ -161,11 +161,14 @@ fn dial(
     tcp: HttpConnector<Resolver>,
     uri: &Uri,
 ) -> BoxFuture<'static, Result<Box<dyn Socket>, BoxError>> {
+    let endpoint = uri.authority().map_or("", |authority| authority.as_str());
     let Some(world) = world::current() else {
+        if let Some(port) = own_process::private_address(endpoint) {
+            return own_process::connect(port).map(|stream| Ok(Box::new(stream?) as _)).boxed();
+        }
         return tcp.oneshot(uri.clone()).map(|it| Ok(Box::new(it?.into_inner()) as _)).boxed();
     };
-    let dialling =
-        timeout(CONNECT_TIMEOUT, world.dial(uri.authority().map_or("", |it| it.as_str())));
+    let dialling = timeout(CONNECT_TIMEOUT, world.dial(endpoint));
     dialling.map(|it| Ok(it.map_err(|_| timed_out("the host does not answer"))??)).boxed()
 }
 

@@ -37,7 +37,7 @@ pub struct ClusterOptions {
     /// The number of replicas, one of [`CLUSTER_SIZES`].
     pub replicas: usize,
     /// The endpoint of each replica, as `host:port`. `None` chooses free ports of the loopback
-    /// interface.
+    /// interface. With the default [`access`](Self::access), those serve only this process.
     pub endpoints: Option<Vec<String>>,
     /// The endpoints that follow those, for replicas that a cluster in one process adds.
     pub spare_endpoints: Vec<String>,
@@ -103,19 +103,20 @@ pub struct ClusterOptions {
 }
 
 impl ClusterOptions {
-    /// Returns the defaults of `epaxos-tui replica`, for a cluster of `replicas`.
+    /// Returns the defaults of `epaxos-tui replica`, for a cluster of `replicas`. The data folder is `data`.
     pub fn new(replicas: usize) -> Self {
         Self {
             batch: true,
             hold_after: Some(HOLD_AFTER),
             resumes_snapshots: true,
             max_store_bytes: default_quota(),
+            data: Some("data".into()),
             ..Self::embedded(replicas)
         }
     }
 
     /// Returns the defaults of a cluster in one process, whose steps a user follows. Its replicas form no
-    /// batches, hold no commands back, and have no quota.
+    /// batches, hold no commands back, have no quota, and keep their state in memory.
     pub fn embedded(replicas: usize) -> Self {
         Self {
             replicas,

@@ -18,7 +18,7 @@ use crate::admission::MembershipStatus;
 use crate::net::bounds::Usage;
 use crate::net::health::Health;
 use crate::net::http::{HttpPage, HttpPages, PLAIN_TEXT, serve_http};
-use crate::net::listen::{ListenAddress, Port};
+use crate::net::listen::{ListenAddress, Port, has_network_name};
 use crate::net::liveness::Distance;
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::handle::ReplicaHandle;
@@ -36,6 +36,7 @@ use epaxos_protocol::id::ReplicaId;
 #[derive(Debug)]
 pub struct Standalone {
     address: String,
+    bound: SocketAddr,
     handle: ReplicaHandle,
     tasks: Tasks,
 }
@@ -69,6 +70,7 @@ impl Standalone {
             None => (listen(id, endpoint)?, endpoint.clone()),
         };
         options.check_access(id, &address, &listener)?;
+        let bound = listener.address().map_err(|error| listen_error(id, address.clone(), error))?;
         let credentials = options.access.credentials();
         let host = endpoint.rsplit_once(':').map_or(&**endpoint, |(host, _)| host);
         if credentials.is_some_and(|credentials| !credentials.is_valid_for(host)) {
@@ -84,12 +86,23 @@ impl Standalone {
         if options.paused {
             tracing::warn!("{id} is paused by --paused, until a monitor resumes it");
         }
-        Ok(Standalone { address, handle, tasks })
+        Ok(Standalone { address, bound, handle, tasks })
     }
 
     /// Returns the address at which the replica listens, as text for a user.
     pub fn address(&self) -> &str {
         &self.address
+    }
+
+    /// Returns the IP address and the port to which its [address](Self::address) has led.
+    pub fn bound(&self) -> SocketAddr {
+        self.bound
+    }
+
+    /// Whether its address has a name for other hosts, which this host takes for its loopback interface. Debian
+    /// does that with its own name.
+    pub fn has_name_of_loopback(&self) -> bool {
+        self.bound.ip().is_loopback() && has_network_name(&self.address)
     }
 
     /// Returns whether the other replicas accept this one.
@@ -114,10 +127,11 @@ impl Standalone {
         self.handle.lost.load(Ordering::Relaxed)
     }
 
-    /// Serves metrics and health checks over HTTP. Returns the address of the server.
+    /// Serves metrics and health checks over HTTP. A port alone is one at the address of the replica. Returns the
+    /// address of the server.
     pub fn serve_http(&self, at: &ListenAddress, runtime: &Handle) -> io::Result<SocketAddr> {
         let _runtime = runtime.enter();
-        let port = at.take()?;
+        let port = at.or_at(self.bound.ip()).take()?;
         let (address, listener) = (port.address()?, port.open(Distance::Network)?);
         let handle = self.handle.clone();
         let pages: HttpPages = Arc::new(move |path| Box::pin(page(path, handle.clone())));

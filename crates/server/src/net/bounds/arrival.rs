@@ -24,6 +24,7 @@ use tracing::warn;
 use crate::net::bounds::admitted::{AdmittedCall, CallKind, UNCHARGED_MAX};
 use crate::net::bounds::budget::{Charge, Ticket};
 use crate::net::bounds::{ConnectionHandle, ConnectionState, Topic};
+use crate::net::busy::busy;
 use crate::net::framing::{Framing, HEADER};
 use crate::net::limits::MESSAGE_MAX;
 
@@ -161,7 +162,7 @@ fn refuse(ConnectionState { bounds, .. }: &ConnectionState) -> Status {
     let why = "too many large requests arrive at once";
     bounds.calls_rejected.fetch_add(1, Ordering::Relaxed);
     bounds.log(Topic::Calls, |more| warn!("rejected a call: {why}{more}"));
-    Status::resource_exhausted(format!("{why}; send fewer at a time, or try again later"))
+    busy(format!("{why}; send fewer at a time, or try again later"))
 }
 
 impl HttpBody for RequestBody {

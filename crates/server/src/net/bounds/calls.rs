@@ -21,6 +21,7 @@ use crate::net::access::{self, AccessError};
 use crate::net::bounds::admitted::CallKind;
 use crate::net::bounds::arrival::RequestBody;
 use crate::net::bounds::{Bounds, ConnectionHandle, Topic};
+use crate::net::busy::busy;
 use crate::net::conformance::{self, shorten_status};
 use crate::net::framing::StreamBody;
 
@@ -60,7 +61,7 @@ impl<S> AdmissionService<S> {
         bounds.calls_rejected.fetch_add(1, Ordering::Relaxed);
         let name = &self.name;
         bounds.log(Topic::Calls, |more| warn!("{name} rejected a call: {why}{more}"));
-        Status::resource_exhausted(format!("{name} accepts no more calls: {why}; try again later"))
+        busy(format!("{name} accepts no more calls: {why}; try again later"))
     }
 
     /// Rejects a call that the certificate of the client does not permit.
