@@ -102,10 +102,9 @@ pub(crate) enum CliCommand {
     Attach(AttachArguments),
     /// Run one replica of a cluster as a separate process
     ///
-    /// With --data, the replica stores its state before it acts on it, and continues from it after a
-    /// restart. Without --data, it keeps its state in memory. A stopped replica has then lost its
-    /// votes, so the other replicas reject it when it returns. Bring it back with --join and
-    /// 'members replace', or stop all replicas and start them together.
+    /// The replica stores its state before it acts on it, and continues from it after a restart. A new
+    /// cluster serves once all its members have met. A replica that has lost its data is rejected by the
+    /// others; bring it back with --join and 'members replace'.
     Replica(ReplicaArguments),
     /// Send an operation to a running cluster
     #[command(after_help = propose::EXAMPLES)]
@@ -439,7 +438,7 @@ pub(crate) struct ClusterArguments {
     /// The behaviour of every replica.
     #[command(flatten)]
     pub behaviour: Behaviour,
-    /// Read the addresses of the replicas from FILE [default: free ports on the loopback interface]
+    /// Read the addresses of the replicas from FILE [default: free ports that serve only this process]
     #[arg(long, value_name = "FILE", help_heading = "Network")]
     pub config: Option<PathBuf>,
     /// Listen beyond the loopback interface, on a network that you trust

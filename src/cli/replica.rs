@@ -3,6 +3,7 @@
 mod printer;
 
 use std::io::Write;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
@@ -14,7 +15,7 @@ use tracing_subscriber::Layer;
 
 use self::printer::MessagePrinter;
 use crate::cli::arguments::host::HostArguments;
-use crate::cli::arguments::replica::ReplicaArguments;
+use crate::cli::arguments::replica::{OTHER_PLACES, ReplicaArguments};
 use crate::cli::background_writer::BackgroundWriter;
 use crate::cli::cluster_options::{cluster_options, read_config};
 use crate::cli::error::UsageError;
@@ -27,7 +28,7 @@ use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::counters::Counters;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_server::admission::{MembershipStatus, RejectionReporter};
-use epaxos_server::net::listen::wait_for_name;
+use epaxos_server::net::listen::{find_remote, wait_for_name};
 use epaxos_server::replica::event_throttle::Subscriber;
 #[cfg(feature = "otlp")]
 use epaxos_server::replica::otlp::OtlpExporter;
@@ -42,9 +43,10 @@ use epaxos_server::{ClusterOptions, StartError};
 pub(crate) fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     let ReplicaArguments { config, debug, verbose, host, .. } = arguments;
     let config = read_config(config, arguments.first.replicas)?;
-    let (id, endpoints) = place(arguments, config.addresses())?;
+    let data = arguments.data_folder()?;
+    let (id, endpoints) = place(arguments, data.as_deref(), config.addresses())?;
     let replicas = endpoints.len();
-    let mut options = options(arguments, &endpoints)?;
+    let mut options = options(arguments, data, &endpoints)?;
 
     let runtime = resources::runtime(resources::replica_files(replicas))?;
     let interrupt = Interrupt::listen()?;
@@ -75,8 +77,8 @@ pub(crate) fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     }
     let counting = Subscriber { reads_states: false, ..reports.into() };
     let replica = Standalone::start(&options, id, Some(counting), handle)
-        .map_err(|error| with_way_back(id, error))?;
-    announce(id, &replica, host, options.access == AccessPolicy::Everyone, &runtime, &log)?;
+        .map_err(|error| with_way_back(id, error, arguments.data.is_none()))?;
+    announce(id, &replica, host, &options, &runtime, &log)?;
     #[cfg(feature = "otlp")]
     if let Some(exporter) = &exporter {
         replica.send_metrics(exporter, runtime.handle());
@@ -129,9 +131,9 @@ async fn serve(
     }
 }
 
-/// Adds what to do if the replica does not start because its data is damaged.
-fn with_way_back(id: ReplicaId, error: StartError) -> anyhow::Error {
-    use StorageCause::{Journal, Lost, Missing, Part};
+/// Adds what to do if the replica does not start because its data is damaged, or has no place.
+fn with_way_back(id: ReplicaId, error: StartError, has_default_folder: bool) -> anyhow::Error {
+    use StorageCause::{Io, Journal, Lost, Missing, Part};
     match &error {
         StartError::Storage(it)
             if matches!(it.cause, Missing(_) | Part(_) | Lost { .. } | Journal(_)) =>
@@ -141,6 +143,9 @@ fn with_way_back(id: ReplicaId, error: StartError) -> anyhow::Error {
              replace {id}'"
             )
         }
+        StartError::Storage(storage) if has_default_folder && matches!(storage.cause, Io(_)) => {
+            anyhow!("{error}; {OTHER_PLACES}")
+        }
         _ => error.into(),
     }
 }
@@ -149,9 +154,10 @@ fn with_way_back(id: ReplicaId, error: StartError) -> anyhow::Error {
 /// configured ones lack the replica, or name an address at which it can no longer run.
 fn place(
     arguments: &ReplicaArguments,
+    data: Option<&Path>,
     configured: Vec<String>,
 ) -> anyhow::Result<(ReplicaId, Vec<String>)> {
-    let ReplicaArguments { id, data, host, .. } = arguments;
+    let ReplicaArguments { id, host, .. } = arguments;
     if let (Some(data), Ok(id)) = (data, id.resolve(REPLICAS_MAX))
         && replica_folder(data, id).exists()
     {
@@ -166,8 +172,12 @@ fn place(
 }
 
 /// Returns the options of the replica.
-fn options(arguments: &ReplicaArguments, endpoints: &[String]) -> anyhow::Result<ClusterOptions> {
-    let ReplicaArguments { data, paused, host, behaviour, .. } = arguments;
+fn options(
+    arguments: &ReplicaArguments,
+    data: Option<PathBuf>,
+    endpoints: &[String],
+) -> anyhow::Result<ClusterOptions> {
+    let ReplicaArguments { paused, host, behaviour, .. } = arguments;
     if behaviour.single_acceptor {
         let reason = "--single-acceptor needs a cluster in one process: a replica without the option \
                       could undo a decision of the others";
@@ -187,7 +197,7 @@ fn options(arguments: &ReplicaArguments, endpoints: &[String]) -> anyhow::Result
     Ok(ClusterOptions {
         endpoints: Some(endpoints.to_vec()),
         join: arguments.join,
-        data: data.clone(),
+        data,
         max_store_bytes: arguments.max_store_bytes.map(|size| size.0).or(defaults.max_store_bytes),
         paused: *paused,
         hold_after: behaviour.hold_after(defaults.hold_after),
@@ -198,30 +208,51 @@ fn options(arguments: &ReplicaArguments, endpoints: &[String]) -> anyhow::Result
     })
 }
 
-/// Logs where the replica listens, and serves its metrics. `is_open` says that every process may
-/// connect.
+/// Logs where the replica stores its state and where it listens, and serves its metrics.
 fn announce(
     id: ReplicaId,
     replica: &Standalone,
     host: &HostArguments,
-    is_open: bool,
+    options: &ClusterOptions,
     runtime: &Runtime,
     log: &BackgroundWriter,
 ) -> anyhow::Result<()> {
-    log.print(format!("{id} listens at {}\n", replica.address()), 1);
+    let storage = match &options.data {
+        Some(data) => format!("stores its state in {}", replica_folder(data, id).display()),
+        None => "keeps its state in memory, and loses it when it stops".to_owned(),
+    };
+    log.print(format!("{id} {storage}\n"), 1);
+    let endpoints = options.endpoints.as_deref().unwrap_or_default();
+    log.print(runtime.block_on(describe_address(id, replica, endpoints)), 1);
     if let Some(address) = &host.metrics_listen {
         let address = replica
             .serve_http(address, runtime.handle())
             .with_context(|| format!("{id} cannot serve metrics at {address}"))?;
         log.print(format!("{id} serves metrics at http://{address}/metrics\n"), 1);
     }
-    if is_open {
+    if options.access == AccessPolicy::Everyone {
         log.print(
             "--insecure: every process that reaches this address can change the data\n".to_owned(),
             1,
         );
     }
     Ok(())
+}
+
+/// Says where the replica listens, and warns if its peers cannot reach it there.
+async fn describe_address(id: ReplicaId, replica: &Standalone, endpoints: &[String]) -> String {
+    let address = replica.address();
+    if !replica.has_name_of_loopback() {
+        return format!("{id} listens at {address}\n");
+    }
+    let bound = replica.bound();
+    let line = format!("{id} listens at {address}, which is {bound} on this host\n");
+    let Some(remote) = find_remote(endpoints).await else { return line };
+    format!(
+        "{line}{remote} cannot reach {id}: this host resolves the name of {id} to its loopback interface, as \
+         /etc/hosts does on Debian. Give the name the host's network address there, or add --listen {}\n",
+        bound.port()
+    )
 }
 
 /// Waits until the name of the replica's endpoint resolves, because the replica listens at that
@@ -306,7 +337,7 @@ mod tests {
             panic!("another command");
         };
         let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).to_vec();
-        let of_command = options(&arguments, &endpoints).unwrap();
+        let of_command = options(&arguments, arguments.data_folder().unwrap(), &endpoints).unwrap();
         assert_eq!(
             of_command,
             ClusterOptions { endpoints: Some(endpoints), ..ClusterOptions::new(3) }

@@ -49,6 +49,7 @@ struct Row {
     reason: Option<String>,
     version: Option<String>,
     figures: Option<Figures>,
+    storage: Option<&'static str>,
 }
 
 impl Row {
@@ -59,9 +60,11 @@ impl Row {
             Ok(Health::Failed(reason)) => ("failed", Some(reason.to_string())),
             Err(reason) => ("unreachable", Some(reason.clone())),
         };
+        let durable = answer.as_ref().ok().and_then(|diagnosis| diagnosis.durable);
+        let storage = durable.map(|durable| if durable { "disk" } else { "memory" });
         let (version, figures) =
             answer.map(|it| (Some(it.version), it.figures)).unwrap_or_default();
-        Self { id, address, health, reason, version, figures }
+        Self { id, address, health, reason, version, figures, storage }
     }
 
     fn to_json(&self) -> String {
@@ -74,6 +77,7 @@ impl Row {
             "lag": self.figures.map(|it| it.lag),
             "keys": self.figures.map(|it| it.keys),
             "bytes": self.figures.map(|it| it.bytes),
+            "storage": self.storage,
         });
         format!("{object}\n")
     }
@@ -88,10 +92,11 @@ impl Row {
             known(self.figures.map(|it| it.lag.to_string())),
             known(self.figures.map(|it| it.keys.to_string())),
             known(self.figures.map(|it| BinaryBytes(it.bytes).to_string())),
+            known(self.storage.map(str::to_owned)),
             self.reason.clone().unwrap_or_default(),
         ]
     }
 }
 
-const HEADINGS: [&str; 8] =
-    ["replica", "address", "health", "version", "lag", "keys", "size", "reason"];
+const HEADINGS: [&str; 9] =
+    ["replica", "address", "health", "version", "lag", "keys", "size", "storage", "reason"];

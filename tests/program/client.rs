@@ -157,7 +157,7 @@ fn long_without_an_answer_the_error_has_the_reason_of_each_replica() {
     assert!(!text.contains("take effect"), "{text}");
     cluster.start_replica(1);
     let alone = cluster.client("put x 1 --timeout 4s").code(1);
-    alone.stderr(contains("R1 reaches 0 other replicas").and(contains("may still take effect")));
+    alone.stderr(contains("R1 waits for R0, R2: ").and(contains("may still take effect")));
 }
 
 #[test]

@@ -28,6 +28,7 @@ impl ProcessCluster {
         command.args(["replica", "--id", &id.to_string(), "--config"]).arg(&self.config).args(more);
         // The tests fill outputs with the lines of many instances.
         command.arg("--no-batch");
+        command.args((!more.contains(&"--data")).then_some("--in-memory"));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         command.env_remove("RUST_LOG");
         command

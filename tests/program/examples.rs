@@ -36,8 +36,8 @@ fn raise_floor(cluster: &ProcessCluster) {
 
 /// Checks the fencing numbers that `compete` returns for four clients.
 fn check(compete: impl FnOnce(&ProcessCluster) -> Vec<u64>) {
-    let mut cluster = ProcessCluster::stopped(3);
-    (1..3).for_each(|id| cluster.start_replica(id));
+    let mut cluster = ProcessCluster::start(3);
+    cluster.stop(0);
     raise_floor(&cluster);
     let mut fences = compete(&cluster);
     fences.sort_unstable();

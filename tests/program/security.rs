@@ -143,7 +143,8 @@ impl SecureConfig {
 }
 
 /// Returns a channel that uses these TLS settings.
-fn connect(address: &str, tls: Arc<ClientConfig>) -> Channel {
+/// Returns a channel with TLS. Every replica has the name `localhost`.
+pub fn connect(address: &str, tls: Arc<ClientConfig>) -> Channel {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).expect("an address");
     endpoint.connect_with_connector_lazy(tower::service_fn(move |uri: Uri| {
         let connector = TlsConnector::from(tls.clone());
@@ -151,7 +152,7 @@ fn connect(address: &str, tls: Arc<ClientConfig>) -> Channel {
             let host = uri.host().expect("a host").to_owned();
             let port = uri.port_u16().expect("a port");
             let stream = tokio::net::TcpStream::connect((host.as_str(), port)).await?;
-            let name = host.try_into().expect("a name");
+            let name = "localhost".try_into().expect("a name");
             connector.connect(name, stream).await.map(TokioIo::new)
         }
     }))

@@ -40,17 +40,17 @@ fn long_each_replica_has_a_line_with_its_health() {
     let bytes = rows[1]["bytes"].as_u64().filter(|bytes| *bytes >= 2).unwrap();
     let expected = json!({
         "replica": "R1", "address": addresses[1], "health": "ready", "reason": null,
-        "version": version, "lag": 0, "keys": 1, "bytes": bytes,
+        "version": version, "lag": 0, "keys": 1, "bytes": bytes, "storage": "disk",
     });
     assert_eq!(rows[1], expected);
 
     cluster.kill(0);
     let table = cluster.command("status").assert().code(3).stderr(contains("2 of 3 replicas"));
     let table = lines(&table);
-    assert_eq!(table[0], "replica address health version lag keys size reason");
-    let dead = format!("R0 {} unreachable - - - - Connection refused", addresses[0]);
+    assert_eq!(table[0], "replica address health version lag keys size storage reason");
+    let dead = format!("R0 {} unreachable - - - - - Connection refused", addresses[0]);
     assert!(table[1].starts_with(&dead), "{table:?}");
-    assert_eq!(table[2], format!("R1 {} ready {version} 0 1 {bytes} B", addresses[1]));
+    assert_eq!(table[2], format!("R1 {} ready {version} 0 1 {bytes} B disk", addresses[1]));
 
     cluster.signal(1, Signal::STOP);
     let rows = wait(&cluster, "--timeout 1s", 1, |rows| rows[2]["health"] == "unready");

@@ -252,9 +252,9 @@ fn long_a_failed_swap_stays_failed_after_a_restart_and_a_checkpoint() {
 
 #[test]
 #[ignore = "long"]
-fn long_a_new_majority_serves_transactions_and_pages() {
-    let (mut cluster, runtime) = (ProcessCluster::stopped(3), Runtime::new().unwrap());
-    (0..2).for_each(|id| cluster.start_replica(id));
+fn long_a_majority_serves_transactions_and_pages() {
+    let (mut cluster, runtime) = (ProcessCluster::start(3), Runtime::new().unwrap());
+    cluster.stop(2);
     runtime.block_on(async {
         let mut client = Client::new(&cluster.ports.endpoints(), 0);
         let keys = ["a", "b/1", "b/2", "b/3", "c"];

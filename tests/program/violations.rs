@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::support::processes::program_path;
 
 /// The first seed with a violation after rule V2, with five replicas.
-const SEED: u64 = 4554;
+pub const SEED: u64 = 4554;
 
 fn program(arguments: &str) -> Command {
     let mut command = Command::new(program_path());

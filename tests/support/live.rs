@@ -17,7 +17,7 @@ use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::live::remote::AttachOptions;
 use epaxos_server::replica::driver::UserOperation;
 use epaxos_server::replica::event_throttle::Subscriber;
-use epaxos_server::{ClusterOptions, StartError};
+use epaxos_server::{AccessPolicy, ClusterOptions, StartError};
 use tokio::runtime::Handle;
 
 use super::limits;
@@ -27,6 +27,13 @@ use super::waiting::wait_for;
 /// and their recoveries would multiply the work.
 pub fn without_recovery(replicas: usize) -> ClusterOptions {
     ClusterOptions { recover_after: None, ..ClusterOptions::embedded(replicas) }
+}
+
+/// Tests call replicas with clients of their own, and from other processes.
+fn open_to_tests(options: &ClusterOptions) -> ClusterOptions {
+    let is_private = options.endpoints.is_none() && options.access == AccessPolicy::Local;
+    let access = if is_private { AccessPolicy::Everyone } else { options.access.clone() };
+    ClusterOptions { access, ..options.clone() }
 }
 
 /// Starts replicas that no monitor observes.
@@ -40,13 +47,13 @@ pub fn start_embedded(
     subscriber: Option<Subscriber>,
 ) -> Result<EmbeddedCluster, StartError> {
     limits::apply();
-    EmbeddedCluster::start(options, subscriber, &Handle::current())
+    EmbeddedCluster::start(&open_to_tests(options), subscriber, &Handle::current())
 }
 
 /// Starts replicas with a monitor, under the [`limits`] of a test.
 pub fn start_live(options: &ClusterOptions, lockstep: bool) -> Result<LiveCluster, StartError> {
     limits::apply();
-    LiveCluster::start(options, lockstep)
+    LiveCluster::start(&open_to_tests(options), lockstep)
 }
 
 /// Pauses or resumes the delivery of messages between the replicas.

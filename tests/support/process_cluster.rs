@@ -26,8 +26,16 @@ impl ProcessCluster {
 
     pub fn start_with(replicas: usize, options: &'static [&'static str]) -> Self {
         let mut cluster = Self { options, ..Self::stopped(replicas) };
-        (0..replicas).for_each(|id| cluster.start_replica(id));
+        cluster.found();
         cluster
+    }
+
+    /// Starts all replicas for the first time, and waits until they have met.
+    pub fn found(&mut self) {
+        (0..self.processes.len()).for_each(|id| self.start_replica(id));
+        for process in self.processes.iter().flatten() {
+            process.wait_for_line(" belongs to a cluster now");
+        }
     }
 
     /// Returns a cluster whose replicas have not started.

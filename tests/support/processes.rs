@@ -108,7 +108,7 @@ impl Process {
         process
     }
 
-    /// Starts the replica `id` with further arguments.
+    /// Starts the replica `id` with further arguments. Without `--data`, it keeps its state in memory.
     pub fn start_with(prefix: &[&str], id: usize, config: &Path, arguments: &[&OsStr]) -> Self {
         let program = env!("CARGO_BIN_EXE_epaxos-tui");
         let words = prefix.iter().copied().chain([program]);
@@ -118,7 +118,8 @@ impl Process {
             .args(&words[1..])
             .args(["replica", "--id", &id.to_string(), "--config"])
             .arg(config)
-            .args(arguments);
+            .args(arguments)
+            .args((!arguments.contains(&"--data".as_ref())).then_some("--in-memory"));
         Self::spawn(&mut command)
     }
 

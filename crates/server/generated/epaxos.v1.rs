@@ -3287,6 +3287,9 @@ pub struct StatusResponse {
     /// Absent if the replica is too busy to count, or has stopped.
     #[prost(message, optional, tag = "5")]
     pub figures: ::core::option::Option<Figures>,
+    /// Whether the replica stores its state on a disk. Absent if its release does not say.
+    #[prost(bool, optional, tag = "6")]
+    pub durable: ::core::option::Option<bool>,
     /// Why the replica serves no clients. Absent if it is ready.
     #[prost(oneof = "status_response::Trouble", tags = "3, 4")]
     pub trouble: ::core::option::Option<status_response::Trouble>,

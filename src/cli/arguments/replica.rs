@@ -1,6 +1,6 @@
 //! The arguments of `epaxos-tui replica`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 
@@ -9,6 +9,7 @@ use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::host::{HostArguments, ReplicaArgument, parse_replica};
 use crate::cli::arguments::known::KnownValues;
 use crate::cli::arguments::size::Size;
+use crate::cli::error::UsageError;
 
 /// The arguments of `replica`.
 #[derive(Debug, Args)]
@@ -22,9 +23,12 @@ pub(crate) struct ReplicaArguments {
     /// The part of the configuration that the cluster uses.
     #[command(flatten)]
     pub first: FirstReplicas,
-    /// Store the state of the replica in FOLDER, and continue from it
+    /// Store the state of the replica in FOLDER, and continue from it [default: data, beside --config]
     #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
     pub data: Option<PathBuf>,
+    /// Store nothing; the replica loses its data and its votes when it stops
+    #[arg(long, conflicts_with = "data")]
+    pub in_memory: bool,
     /// Start empty, and wait until 'members' admits the replica; no effect on the folder of a member
     #[arg(long)]
     pub join: bool,
@@ -47,3 +51,26 @@ pub(crate) struct ReplicaArguments {
     #[command(flatten)]
     pub behaviour: Behaviour,
 }
+
+impl ReplicaArguments {
+    /// Returns the data folder. `None` if the replica stores nothing.
+    pub(crate) fn data_folder(&self) -> Result<Option<PathBuf>, UsageError> {
+        if self.in_memory || self.data.is_some() {
+            return Ok(self.data.clone());
+        }
+        // Nothing beside a pipe or a descriptor would outlast the process.
+        if !self.config.is_file()
+            || self.config.starts_with("/dev/fd")
+            || self.config == Path::new("/dev/stdin")
+        {
+            return Err(UsageError(format!(
+                "{} is no file in a folder, so the data has no place beside it; {OTHER_PLACES}",
+                self.config.display()
+            )));
+        }
+        Ok(Some(self.config.with_file_name("data")))
+    }
+}
+
+/// What to do if the default data folder cannot be used.
+pub(crate) const OTHER_PLACES: &str = "name a folder with --data, or use --in-memory";

@@ -18,6 +18,8 @@ pub struct Diagnosis {
     pub version: String,
     /// `None` if it is too busy to count, or has stopped.
     pub figures: Option<Figures>,
+    /// Whether it stores its state on a disk. `None` if its release does not say.
+    pub durable: Option<bool>,
 }
 
 /// The progress of a replica, and the size of its store.
@@ -42,7 +44,7 @@ pub async fn diagnose(
     let channel = dialer.with_tls(credentials, Some(id)).connect_lazy();
     let client = DiagnosticsClient::new(channel);
     let answer = send(|| async { client.clone().status(wire::StatusRequest {}).await }).await;
-    let wire::StatusResponse { replica, version, trouble, figures } = answer?.into_inner();
+    let wire::StatusResponse { replica, version, trouble, figures, durable } = answer?.into_inner();
     if replica != u32::from(id.0) {
         let reason = format!("R{replica} answers at this address; check the configuration");
         return Err(CallError::NotConnected(reason));
@@ -53,5 +55,5 @@ pub async fn diagnose(
         Some(Trouble::Failed(reason)) => Health::Failed(reason.into()),
     };
     let figures = figures.map(|wire::Figures { lag, keys, bytes }| Figures { lag, keys, bytes });
-    Ok(Diagnosis { health, version, figures })
+    Ok(Diagnosis { health, version, figures, durable })
 }

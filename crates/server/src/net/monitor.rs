@@ -97,7 +97,7 @@ impl Diagnostics for MonitorService {
         &self,
         _: Request<wire::StatusRequest>,
     ) -> Result<Response<wire::StatusResponse>, Status> {
-        let Diagnosis { health, version, figures } = self.host.diagnose().await;
+        let Diagnosis { health, version, figures, durable } = self.host.diagnose().await;
         Ok(Response::new(wire::StatusResponse {
             replica: self.me.0.into(),
             version,
@@ -107,6 +107,7 @@ impl Diagnostics for MonitorService {
                 Health::Failed(reason) => Some(Trouble::Failed(reason.to_string())),
             },
             figures: figures.map(|Figures { lag, keys, bytes }| wire::Figures { lag, keys, bytes }),
+            durable,
         }))
     }
 }

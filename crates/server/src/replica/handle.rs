@@ -150,7 +150,8 @@ impl ReplicaHandle {
             }
             Err(health) => (health, None),
         };
-        Diagnosis { health, version: version::get().to_owned(), figures }
+        let durable = Some(self.admission.has_folder());
+        Diagnosis { health, version: version::get().to_owned(), figures, durable }
     }
 
     /// Returns the state of the replica, or only its health if the event loop does not answer.
