@@ -4,8 +4,9 @@
 //!
 //! [`workload`] generates the operations, [`load`] sends them, [`due`] decides when, [`sample`]
 //! stores the results, and `report` prints them. [`wide_area`] compares distant sites with
-//! published results, and `plot` draws both kinds of results.
+//! published results, and `plot` draws both kinds of results. `cleanup` removes the keys afterwards.
 
+pub(crate) mod cleanup;
 pub mod due;
 pub mod load;
 pub(crate) mod plot;
@@ -89,7 +90,7 @@ pub struct BenchmarkStage {
 pub(crate) const WATCHED_STAGE: &str = "cluster with monitor";
 
 impl BenchmarkTarget {
-    fn endpoints(&self) -> Vec<String> {
+    pub(crate) fn endpoints(&self) -> Vec<String> {
         match self {
             Self::Embedded(cluster) => cluster.config().endpoints.clone(),
             Self::Running(endpoints) => endpoints.clone(),

@@ -9,6 +9,8 @@ use epaxos_protocol::command::{Key, Operation, Value};
 /// The kinds of operations and their keys.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Workload {
+    /// The beginning of each key.
+    pub prefix: String,
     /// The size of written values, in bytes.
     pub value_size: usize,
     /// The number of keys, not counting the shared key.
@@ -27,7 +29,15 @@ pub struct Workload {
 impl Default for Workload {
     /// Small writes. No two clients use the same key.
     fn default() -> Self {
-        Self { value_size: 16, keys: 10_000, conflict: 0.0, zipf: 0.0, reads: 0.0, seed: 0 }
+        Self {
+            prefix: String::new(),
+            value_size: 16,
+            keys: 10_000,
+            conflict: 0.0,
+            zipf: 0.0,
+            reads: 0.0,
+            seed: 0,
+        }
     }
 }
 
@@ -50,8 +60,9 @@ impl Workload {
         let skewed = self.zipf > 0.0;
         let all = 0..self.keys.max(1);
         let own = |key: &usize| self.shares_keys(clients) || key % clients == client;
+        let prefix = &self.prefix;
         let keys: Arc<[Key]> =
-            all.filter(own).map(|key| format!("key-{key:08}").as_str().into()).collect();
+            all.filter(own).map(|key| format!("{prefix}key-{key:08}").as_str().into()).collect();
         let mut shares = Vec::new();
         if skewed {
             let mut sum = 0.0;
@@ -66,7 +77,7 @@ impl Workload {
             }
         }
         RandomOperations {
-            shared: "key-of-all".into(),
+            shared: format!("{prefix}key-of-all").as_str().into(),
             keys,
             shares: shares.into(),
             value: vec![b'v'; self.value_size].into(),

@@ -11,18 +11,18 @@ use tokio_util::sync::CancellationToken;
 
 use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
-use crate::bench::plot;
 use crate::bench::report::{BenchmarkReport, held_note, held_share};
 use crate::bench::wide_area::{WideAreaReport, measure_virtually};
 use crate::bench::workload::Workload;
 use crate::bench::{BenchmarkPlan, BenchmarkStage, BenchmarkTarget};
+use crate::bench::{cleanup, plot};
 use crate::cli::arguments::bench::{BenchArguments, CallKindArgument};
 use crate::cli::cluster_options::{cluster_options, read_config};
 use crate::cli::error::UsageError;
 use crate::cli::files::open_output;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::monitored_cluster::BenchmarkMonitor;
-use crate::cli::output::print;
+use crate::cli::output::{notify, print};
 use crate::cli::resources::embedded_files;
 use crate::cli::{attach, resources, terminal};
 use crate::files::output::OutputFile;
@@ -41,6 +41,10 @@ pub(crate) fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
     options.data.clone_from(&arguments.data);
     let mut plan = plan(arguments, options.topology.as_ref().map(|_| options.replicas))?;
     plan.load.credentials = arguments.tls.credentials()?;
+    if arguments.config.is_some() || arguments.data.is_some() {
+        // This store may have keys of its own.
+        plan.load.workload.prefix = format!("bench-{:08x}/", getrandom::u32()?);
+    }
     let plot = arguments.plot.as_deref().map(|file| open_output("--plot", file)).transpose()?;
     let output = BenchOutput { json: arguments.json, plot };
     if options.topology.is_none() || !arguments.virtual_time {
@@ -144,7 +148,7 @@ fn measure(
     let (mut monitor, monitored) = monitor.transpose()?.unzip();
     let interrupt = Interrupt::listen()?;
     let bar = Bar::new();
-    let rounds = runtime.block_on(async {
+    let (rounds, removed) = runtime.block_on(async {
         let shown = tokio::spawn(bar.clone().keep_showing(plan.load.limit));
         let ended = tokio::spawn(bar.clone().end_with(interrupt.token()));
         let enter = |stage| {
@@ -160,12 +164,16 @@ fn measure(
         let rounds = plan.run(&target, monitored.as_ref(), enter).await;
         shown.abort();
         ended.abort();
+        let removed = cleanup::remove_keys(&plan.load, &target.endpoints()).await;
         if let BenchmarkTarget::Embedded(cluster) = &target {
             cluster.shutdown().await;
         }
-        rounds
+        (rounds, removed)
     });
     bar.0.1.finish_and_clear();
+    if let Err(error) = removed {
+        notify(&format!("epaxos-tui: warning: {error:#}"));
+    }
     let drawn = monitor.as_mut().map(BenchmarkMonitor::end).transpose()?;
     let rounds = rounds?;
     let (screen, interrupted) = (drawn.map(screen_summary), interrupt.interrupted());
@@ -288,6 +296,7 @@ fn plan(arguments: &BenchArguments, sites: Option<usize>) -> Result<BenchmarkPla
             bare: false,
             credentials: None,
             workload: Workload {
+                prefix: String::new(),
                 value_size: arguments.value_size,
                 keys: arguments.keys,
                 conflict: arguments.conflict,

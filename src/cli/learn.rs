@@ -15,12 +15,14 @@ use crate::cli::files::write_folder;
 use crate::cli::homework::{self, Task, runs, search};
 use crate::cli::monitor;
 use crate::cli::output::{print, warn_about};
+use crate::files::output::begins_with;
 use crate::files::{FileKind, read_text};
 use crate::inbox::{self, Content, Item, Room};
 use crate::tools::lesson_site;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::export::Format;
+use epaxos_core::export::html;
 use epaxos_core::lesson::{BUILT_IN, Lesson, LessonStep, find_lesson};
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::opened_run::OpenedRun;
@@ -302,6 +304,21 @@ fn export(words: &[PathBuf], target: &ExportArgument) -> anyhow::Result<()> {
     let named = words.iter().map(|word| Ok((word.display().to_string(), read(word)?)));
     let lessons =
         if words.is_empty() { built_in()? } else { named.collect::<anyhow::Result<_>>()? };
-    write_folder("--export", &target.file, lesson_site::files(&lessons)?)?;
+    let files = lesson_site::files(&lessons)?;
+    for (name, _) in &files {
+        check_replaceable(&target.file.join(name))?;
+    }
+    write_folder("--export", &target.file, files)?;
     Ok(print(&format!("wrote {}\n", target.file.join("index.html").display()))?)
+}
+
+/// Fails if a page of the site would replace a file that no export has written. The user has named only its folder.
+fn check_replaceable(page: &Path) -> Result<(), UsageError> {
+    if page.symlink_metadata().is_err() || begins_with(page, html::opening()) {
+        return Ok(());
+    }
+    Err(UsageError(format!(
+        "{} exists, and is no exported lesson; remove the file, or choose another folder",
+        page.display()
+    )))
 }

@@ -279,7 +279,7 @@ The replicas exchange messages directly.
     let replica = |id: usize| {
         let mut command = Command::new(program_path());
         command.args(["replica", "--id", &id.to_string(), "--config"]).arg(&config);
-        command.spawn().unwrap()
+        command.arg("--in-memory").spawn().unwrap()
     };
     let mut replicas: Vec<_> = (0..3).map(replica).collect();
     // The replicas may still be starting. The second run also checks that two runs do not influence

@@ -138,6 +138,11 @@ pub trait Cluster {
         Ok(())
     }
 
+    /// Whether the store outlasts this run: it has a data folder, or other processes keep it.
+    fn has_lasting_data(&self) -> bool {
+        false
+    }
+
     /// Replaces a replica, up or down, by an empty one that waits to join. A new ID adds a replica.
     fn wipe(&mut self, _replica: ReplicaId, _incarnation: Incarnation) -> Result<(), ControlError> {
         Err(ControlError::FixedMembers)

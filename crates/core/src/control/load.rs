@@ -16,6 +16,8 @@ use epaxos_protocol::time::Time;
 #[derive(Clone, Debug)]
 pub struct LoadGenerator {
     client: Client,
+    /// The beginning of each key.
+    prefix: String,
     /// The number of the last request.
     number: u64,
     /// The time of the next arrival.
@@ -58,15 +60,22 @@ impl Default for LoadGenerator {
 }
 
 impl LoadGenerator {
-    /// Creates a generator with a number in its client name, for a cluster that may know the requests
-    /// of an earlier load.
+    /// Creates a generator for a cluster that may have data, and may know the requests of an earlier load. Its client
+    /// name and its keys contain the number, or its last bits.
     pub fn numbered(number: u128) -> Self {
-        Self::with_name(format!("{CLIENT}-{number}").into())
+        let prefix = format!("{CLIENT}-{:04x}/", number & 0xffff);
+        Self { prefix, ..Self::with_name(format!("{CLIENT}-{number}").into()) }
+    }
+
+    /// Returns the beginning of all generated keys, which keeps them apart from those of users.
+    pub(crate) fn prefix(&self) -> &str {
+        &self.prefix
     }
 
     fn with_name(name: Arc<str>) -> Self {
         Self {
             client: Client::Named(name),
+            prefix: String::new(),
             number: 0,
             due: Time::default(),
             arrivals: 0,
@@ -109,11 +118,12 @@ impl LoadGenerator {
         };
         let is_shared = random(LoadChoice::Key) % 100 < u64::from(load.conflict);
         let key = if is_shared { REPLICAS_MAX } else { at.index() };
+        let name = format!("{}{}", self.prefix, KEYS[key]);
         let operation = if random(LoadChoice::Read) % 100 < READS {
-            Operation::get(KEYS[key])
+            Operation::get(&name)
         } else {
             self.values[key] = self.values[key] % VALUE_MAX + 1;
-            Operation::put(KEYS[key], &self.values[key].to_string())
+            Operation::put(&name, &self.values[key].to_string())
         };
         self.number = self.number.wrapping_add(1);
         let request = RequestId { client: self.client.clone(), number: self.number };

@@ -67,6 +67,12 @@ pub fn document(title: &str, body: &str) -> String {
     )
 }
 
+/// Returns the text with which each [`document`] begins.
+pub fn opening() -> &'static str {
+    let template = include_str!("../../assets/web/page.html");
+    template.split_once("{title}").map_or(template, |(before, _)| before)
+}
+
 fn run(name: &str, view: &View) -> Value {
     let mut data = PageData::default();
     let mut notes = Vec::from_iter(text::skipped(view));

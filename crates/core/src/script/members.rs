@@ -44,8 +44,40 @@ impl fmt::Display for ReplaceWord {
 }
 
 pub(super) fn wipe(cluster: &mut impl Cluster, replica: ReplicaId) -> ScriptResult {
+    if cluster.has_lasting_data() {
+        check_majority_remains(cluster, replica)?;
+    }
     cluster.wipe(replica, fresh(cluster)?)?;
     Ok(vec![])
+}
+
+/// Fails if a wipe would leave less than a majority with the data: of the present members, or of those that a
+/// change asks for. A replica that is down still has its data.
+fn check_majority_remains(cluster: &impl Cluster, wiped: ReplicaId) -> Result<(), String> {
+    let states: Vec<_> = cluster.view().ids().map(|id| present(cluster, id).0).collect();
+    let with_data = states.iter().filter(|state| state.is_member());
+    let Some(latest) = with_data.max_by_key(|state| (state.number(), state.seal.is_some())) else {
+        return Ok(());
+    };
+    let present = latest.members(cluster.view().config.replicas());
+    for members in [&present].into_iter().chain(latest.seal.iter().map(|seal| &seal.wanted)) {
+        let has_data = |id: &ReplicaId| {
+            let incarnation = members[id.index()].incarnation;
+            states
+                .get(id.index())
+                .is_some_and(|own| own.is_member() && own.incarnation == incarnation)
+        };
+        let size = members.len();
+        let holders: ReplicaSet = ReplicaId::all(size).filter(has_data).collect();
+        let kept = holders.without(wiped.into()).len();
+        if holders.contains(wiped) && kept <= size / 2 {
+            return Err(format!(
+                "only {kept} of the {size} members would have the data, which is no majority; first \
+                 replace the empty replicas"
+            ));
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn replace(cluster: &mut impl Cluster, words: &[ReplaceWord]) -> ScriptResult {

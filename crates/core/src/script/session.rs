@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::control::cluster::{Cluster, ProposedOperation};
 use crate::control::error::ControlError;
+use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
 use crate::control::request::{Request, ScriptResult};
 use crate::explain::question::Question;
@@ -225,13 +226,18 @@ impl Session {
         let members: Vec<_> =
             view.ids().filter(|id| view.replica(*id).membership.is_member()).collect();
         let mut proposals = Vec::new();
+        let prefix = cluster.load_generator().map_or("", LoadGenerator::prefix);
         let mut positions = [0u32; 2];
         for index in 0..count {
             let shared = (u64::from(index) + 1) * u64::from(percent) / 100
                 > u64::from(index) * u64::from(percent) / 100;
             // With a common position, writes to the shared key might always go to the same replica.
             let position = &mut positions[usize::from(shared)];
-            let key = if shared { "hot".to_owned() } else { format!("k{}", *position % keys) };
+            let key = if shared {
+                format!("{prefix}hot")
+            } else {
+                format!("{prefix}k{}", *position % keys)
+            };
             let at = *members
                 .get(*position as usize % members.len().max(1))
                 .ok_or("no replica is a member")?;
