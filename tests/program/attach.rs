@@ -36,7 +36,7 @@ fn a_script_sees_the_state_that_others_have_left() {
     }
 }
 
-/// The pause at a breakpoint that the script has reported stays, like any other.
+/// So does the pause at a breakpoint that the script has reported.
 #[test]
 fn breakpoints_end_with_their_monitor() {
     let cluster = ProcessCluster::start(3);
@@ -44,8 +44,7 @@ fn breakpoints_end_with_their_monitor() {
         ("break kind=Commit", ""),
         ("put x 1\nput x 2 @R1\nsettle", "put x 2 = ok"),
         ("break kind=Commit\nput x 3\nsettle", "break kind=commit at #"),
-        ("put x 4\nsettle", "1 message about it is held"),
-        ("run\nput x 5\nput x 6 @R1\nsettle", "put x 6 = ok"),
+        ("put x 4\nsettle", "put x 4 = ok"),
     ] {
         let (success, text) = cluster.run_attached(script, &cluster.config, &[]);
         assert!(success && text.contains(expected), "{script}:\n{text}");

@@ -119,7 +119,8 @@ fn the_first_line_sees_the_state_of_an_attached_cluster() {
     home.pipe("logs\nget x\npause\n", "attach")
         .success()
         .stdout(contains("put x 1: executed").and(contains("\nget x = 1\n")))
-        .stderr(contains("the cluster stays paused"));
+        .stderr("");
+    cluster.propose(0, &["put", "x", "2"]).expect("the pause has ended with the pipe");
 }
 
 #[test]

@@ -314,9 +314,6 @@ impl PlainMonitor {
                 self.warn(&sentence);
             }
         }
-        if let Some(legacy) = self.app.home().and_then(Context::legacy) {
-            self.warn(&legacy);
-        }
         if *self.app.wins() != self.told_wins {
             self.said.push("To hand in your wins, send this text to your teacher:".to_owned());
             self.said.push(self.app.wins().to_string());

@@ -72,7 +72,7 @@ fn long_a_monitor_admits_joined_processes_and_erases_no_folder() {
     all.start_among(2, 3, &["--join"]);
     let mut reader = attach(&all.ports.endpoints()[..3], "reader", true);
     refused(&mut reader, "replace R2", "--read-only");
-    refused(&mut reader, "wipe R1", "--read-only");
+    refused(&mut reader, "wipe R2", "--read-only");
     perform(&mut monitor, "replace R2");
     reach(&mut monitor, 1, 3);
 
@@ -164,12 +164,20 @@ fn a_backup_names_the_folder_of_a_replica_that_is_no_member() {
         .unwrap();
     program("run shrink --replicas 5 --data data").success();
     let of = |id| replica_folder("data".as_ref(), ReplicaId(id)).display().to_string();
-    program(&format!("backup copy --data {}", of(3)))
-        .failure()
-        .stderr(contains("R3 waits to join"));
+    // The members beside a removed replica are ahead of it.
     program(&format!("backup copy --data {}", of(4)))
         .success()
-        .stderr(contains("epoch 1 has removed R4"));
+        .stdout(contains("from R0"))
+        .stderr("");
+    for (id, status, message) in [(3, 1, "R3 waits to join"), (4, 0, "epoch 1 has removed R4")] {
+        let (beside, alone) =
+            (folder.path().join(of(id)), folder.path().join(format!("alone-{id}")));
+        std::fs::rename(&beside, &alone).unwrap();
+        program(&format!("backup copy-{id} --data alone-{id}"))
+            .code(status)
+            .stderr(contains(message));
+        std::fs::rename(alone, beside).unwrap();
+    }
     program("data data")
         .success()
         .stdout(contains("R0 of 3 replicas"))

@@ -31,6 +31,8 @@ fn long_a_monitor_controls_the_replicas_of_other_processes() {
 
     // Two messages of a paused cluster are held. One is delivered, and answered.
     monitor.command("pause");
+    monitor.wait("pause affects all clients of this cluster");
+    monitor.command("pause");
     monitor.wait("PAUSED");
     monitor.command("put x 2");
     monitor.wait("2 messages");
@@ -83,10 +85,6 @@ fn long_a_monitor_controls_the_replicas_of_other_processes() {
     reader.check_restored();
     monitor.command("pause");
     monitor.wait("PAUSED");
-    monitor.keys("q");
-    monitor.wait("the cluster stays paused");
-    monitor.command("run");
-    monitor.wait_gone("PAUSED");
     monitor.quit_elsewhere();
     monitor.check_restored();
     monitor.keys(&format!("epaxos-tui propose --config {} --at 4 get y\r", config.display()));
@@ -133,19 +131,19 @@ fn a_monitor_explains_why_it_cannot_attach() {
 }
 
 #[test]
-fn a_monitor_restores_the_cluster_before_it_leaves() {
+fn a_pause_and_faults_end_with_their_monitor() {
     let folder = tempfile::tempdir().expect("a folder");
     let ports = Ports::reserve(3);
     let config = config(folder.path(), "config.json", &ports.endpoints());
     let _replicas = [0, 1, 2].map(|id| Process::listening(id, &config));
     let mut monitor = attach(&config, "");
-    for command in ["hold", "crash R1", "pause"] {
+    for command in ["hold", "hold", "crash R1", "pause"] {
         monitor.command(command);
     }
     monitor.wait("PAUSED");
     monitor.keys("q");
-    monitor.wait("the cluster stays paused, and R1 stays down");
-    monitor.keys("\x12");
+    monitor.wait("quit again");
+    monitor.keys("q");
     monitor.check_restored();
     monitor.keys(&format!("epaxos-tui propose --config {} --at 1 put x 1\r", config.display()));
     monitor.wait("wrote \"x\": \"1\" to R1");

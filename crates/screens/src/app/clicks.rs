@@ -5,6 +5,7 @@ use ratatui::layout::Position;
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
+use crate::context::actions::consent;
 use crate::offer::{Offer, OfferAction};
 use crate::overlay::Overlay;
 use crate::shell::line::Line;
@@ -32,6 +33,10 @@ impl App {
             self.guard.asked_about_click = Some(offer.clone());
             let question = "the cluster runs in other processes; click again to go ahead";
             return self.context.notify(question, Severity::Bad);
+        }
+        let disturbs = lines.iter().filter_map(Line::script).any(consent::disturbs);
+        if is_confirmed && (disturbs || offer.command() == Some(UiCommand::CrashOrRestart)) {
+            self.context.give_consent();
         }
         match &offer.action {
             OfferAction::Execute(command) => {

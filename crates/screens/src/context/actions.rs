@@ -6,6 +6,7 @@ mod challenge;
 mod clocks;
 mod commands;
 pub(crate) mod comparing;
+pub(crate) mod consent;
 mod demo;
 mod failed_test;
 mod following;

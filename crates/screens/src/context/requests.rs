@@ -1,6 +1,7 @@
 //! The commands on their way to the live cluster.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 
 use crate::context::addressees::Addressees;
 use crate::context::answers::Source;
@@ -25,6 +26,7 @@ pub struct PendingCommands {
     /// Whether the cluster is busy in this sense.
     busy: bool,
     pub(crate) proposals: Proposals,
+    pub(super) consent: Consent,
     /// The latest commands whose outcome is still unknown.
     pub(super) doubts: VecDeque<Doubt>,
     /// The requests below this number come from the demo. Their answers would replace those of the user.
@@ -35,6 +37,15 @@ pub struct PendingCommands {
     pub(super) outage: Option<Outage>,
     /// The predicted effect of the selected message or timer.
     pub preview: Preview,
+}
+
+/// Whether the user has agreed to disturb an attached cluster.
+#[derive(Debug, Default)]
+pub(super) struct Consent {
+    pub is_given: bool,
+    /// The commands about which the monitor has asked, and when. One action may consist of several. The repetition
+    /// of any is the answer.
+    pub questions: Vec<(ScriptCommand, Duration)>,
 }
 
 /// A command without a result.

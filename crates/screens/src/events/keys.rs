@@ -33,14 +33,6 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
         app.guard.has_strayed = false;
         return app.overwrite_line("", 0);
     }
-    let restores = event.code == KeyCode::Char('r') && event.modifiers == KeyModifiers::CONTROL;
-    if restores {
-        // The key that quits may still wait.
-        interrupt(app);
-        if app.context.feedback.asked_to_leave && app.context.legacy().is_some() {
-            return app.context.restore_and_leave();
-        }
-    }
     // No command begins with a sign of the player, so after a refused line it acts as a key.
     if app.prompt.is_selected()
         && app.mode == Mode::Prompt
@@ -266,6 +258,9 @@ fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
                 if is_doubtful && asked != Some(command) {
                     ask(app, command, "the cluster runs in other processes");
                 } else {
+                    if is_doubtful && command == UiCommand::CrashOrRestart {
+                        app.context.give_consent();
+                    }
                     execute(app, command);
                 }
             }

@@ -1,11 +1,13 @@
-//! The question before the monitor ends.
+//! The questions before the monitor ends, and before it first disturbs an attached cluster.
 
 use epaxos_core::observe::network::NetworkConditions;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;
+use crate::typing::type_at;
 use crate::user::User;
 
 #[test]
@@ -28,26 +30,74 @@ fn attached(lines: &[&str]) -> User {
 }
 
 #[test]
-fn a_crash_stays_if_the_user_quits_again() {
-    for quit in ["q", "C-c", "i q u i t Enter"] {
-        let mut user = attached(&["crash R1"]);
-        user.press(quit);
-        assert!(user.text().contains("R1 stays down; quit again to leave it so, or Ctrl-R"));
-        assert_eq!(user.effects, []);
-        user.press(quit.trim_start_matches("i "));
-        assert_eq!(user.effects, [UiEffect::Quit], "{quit}");
-        assert!(!user.cluster.view().replicas[1].up);
+fn a_pause_is_no_reason_to_ask_since_it_ends_with_the_monitor() {
+    let mut user = attached(&["crash R1", "pause"]);
+    user.press("C-c");
+    assert_eq!(user.effects, [UiEffect::Quit]);
+}
+
+const QUESTION: &str = "affects all clients of this cluster; repeat it to go ahead";
+
+fn attached_person() -> User {
+    let mut user = attached(&[]);
+    user.app.context.settings.front_end = FrontEnd::Terminal;
+    user
+}
+
+fn is_disturbed(user: &User) -> bool {
+    let view = user.cluster.view();
+    view.conditions != NetworkConditions::default()
+        || view.load.is_some()
+        || view.replicas.iter().any(|replica| !replica.up || !replica.membership.is_member())
+}
+
+#[test]
+fn the_first_disturbance_of_an_attached_cluster_needs_a_repetition() {
+    for line in [
+        "pause",
+        "crash R1",
+        "hold kind=Commit",
+        "loss 5",
+        "load 5/s",
+        "slow",
+        "wipe R1",
+        "until key=x",
+    ] {
+        let mut user = attached_person();
+        user.press("i");
+        user.type_in(line);
+        user.press("Enter");
+        assert!(user.text().contains(QUESTION) && !is_disturbed(&user), "{line}: {}", user.text());
+        user.type_in(line);
+        user.press("Enter");
+        assert!(!user.text().contains(QUESTION), "{line}: {}", user.text());
+        assert!(is_disturbed(&user), "{line}: {}", user.text());
     }
 }
 
 #[test]
-fn the_monitor_offers_to_restore_the_cluster() {
-    let faults = ["hold kind=Commit", "cut R0 R1", "loss 5", "dup 5", "delay 5ms kind=Accept"];
-    let mut user = attached(&[&faults[..], &["crash R1", "pause"]].concat());
-    user.press("C-r");
-    assert!(user.effects.is_empty() && user.view().conditions.paused, "nobody has asked");
-    user.press("q C-r");
-    assert_eq!(user.effects, [UiEffect::Quit]);
-    assert_eq!(user.cluster.view().conditions, NetworkConditions::default());
-    assert!(user.cluster.view().replicas[1].up);
+fn the_monitor_asks_once_and_not_about_a_proposal() {
+    let mut user = attached_person();
+    user.press("i");
+    let mut enter = |line: &str| {
+        user.type_in(line);
+        user.press("Enter");
+        user.text().contains(QUESTION)
+    };
+    let asked = ["put x 1", "pause", "crash R1", "crash R1", "pause", "restart R1"].map(&mut enter);
+    assert_eq!(asked, [false, true, true, false, false, false]);
+}
+
+#[test]
+fn one_key_does_not_pause_an_attached_cluster() {
+    for key in [" ", "n"] {
+        let mut user = attached_person();
+        type_at(&mut user, 1000, key);
+        assert!(user.text().contains(QUESTION) && !is_disturbed(&user), "{key}: {}", user.text());
+        user.wait(30_000);
+        type_at(&mut user, 1000, key);
+        assert!(!is_disturbed(&user), "the question has expired");
+        type_at(&mut user, 1000, key);
+        assert!(user.cluster.view().conditions.paused, "{key}: {}", user.text());
+    }
 }

@@ -323,6 +323,10 @@ fn the_name_of_a_harmful_key_asks_if_it_began_in_the_panes() {
         assert_shows(&user, "Enter runs it");
         assert!(is_healthy(&user), "{line}");
         user.press("Enter");
+        if cluster == ShownCluster::Attached {
+            assert_shows(&user, "affects all clients of this cluster");
+            type_line(&mut user, 100, line);
+        }
         assert!(!is_healthy(&user), "{line}");
     }
 }

@@ -149,9 +149,11 @@ fn quitting_in_a_lesson_asks_about_the_cluster() {
     for quit in ["exit", "QUIT"] {
         let mut user = at_prompt(ScriptedCluster::after(&["crash R1"]));
         user.app.context.settings.cluster = ShownCluster::Attached;
+        user.app.context.settings.saves_runs = true;
+        enter(&mut user, "bookmark here");
         enter(&mut user, "learn 1");
         enter(&mut user, quit);
-        assert_shows(&user, "R1 stays down; quit again");
+        assert_shows(&user, "are not saved; export them, or quit again");
         assert_eq!(user.effects, []);
         enter(&mut user, quit);
         assert_eq!(user.effects, [UiEffect::Quit]);

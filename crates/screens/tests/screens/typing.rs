@@ -23,7 +23,7 @@ fn person(cluster: ScriptedCluster) -> User {
 }
 
 /// Types with this many milliseconds between two keys, and then rests.
-fn type_at(user: &mut User, gap: u64, text: &str) {
+pub fn type_at(user: &mut User, gap: u64, text: &str) {
     for character in text.chars() {
         user.send(ScreenEvent::Key(KeyEvent::from(KeyCode::Char(character))));
         user.wait(gap);

@@ -112,11 +112,11 @@ impl LiveCluster {
         self.subscribers.ended = ended;
     }
 
-    /// Stops the cluster and waits for its end. A cluster in other processes continues, and keeps its
-    /// conditions unless the waits are [cancelled](Self::cancel_waits_with). Returns the final view.
+    /// Stops the cluster and waits for its end. A cluster in other processes continues, without the
+    /// pause and the faults of this monitor. Returns the final view.
     pub fn shutdown(self) -> View {
-        let Self { runtime, replicas, view, subscribers, .. } = self;
-        runtime.block_on(replicas.end(!subscribers.ended.is_cancelled()));
+        let Self { runtime, replicas, view, .. } = self;
+        runtime.block_on(replicas.end());
         runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
         view
     }
@@ -453,6 +453,13 @@ impl Cluster for LiveCluster {
 
     fn check_room(&self, replicas: usize) -> Result<(), String> {
         self.room_check.as_ref().map_or(Ok(()), |RoomCheck(check)| check(replicas))
+    }
+
+    fn has_lasting_data(&self) -> bool {
+        match &self.replicas {
+            LiveReplicas::Embedded(cluster) => cluster.has_folder(),
+            LiveReplicas::Remote(_) => true,
+        }
     }
 
     fn wipe(&mut self, replica: ReplicaId, incarnation: Incarnation) -> Result<(), ControlError> {

@@ -152,11 +152,11 @@ impl RemoteCluster {
         }
     }
 
-    /// Ends all sessions on purpose. The replicas continue under the present conditions.
+    /// Ends all sessions on purpose. The replicas end the conditions of this monitor at once.
     pub async fn leave(&self) {
         let replicas = self.ids().iter().filter(|_| !self.is_read_only());
         let told = join_all(replicas.map(|id| self.request(id, RemoteOperation::Leave)));
-        // A replica that does not receive this ends the conditions of the monitor.
+        // A replica that does not receive this ends them later.
         timeout(LEAVE_TIMEOUT, told).await.ok();
         self.vanish().await;
     }

@@ -95,10 +95,9 @@ impl MonitorHost for MonitorSessions {
             host.run(&hello, stream, &mut end).await;
             host.remove_breakpoints(&hello, &mut end).await;
             info!("monitor {name} has left {}", replica.id);
-            if !hello.read_only {
-                if !end.is_on_purpose {
-                    tokio::time::sleep(host.timeout).await;
-                }
+            if !hello.read_only && !end.is_on_purpose {
+                // Its connection may only be interrupted.
+                tokio::time::sleep(host.timeout).await;
                 host.act(&hello, MonitorAction::Forget).await.ok();
             }
         })
@@ -162,6 +161,10 @@ impl MonitorSessions {
                         {
                             end.has_breakpoints = !new.breakpoints.is_empty();
                         }
+                        // Its session no longer counts, so nothing would end what it sets.
+                        if end.is_on_purpose {
+                            return None;
+                        }
                         end.is_on_purpose = matches!(request, MonitorRequest::Leave(_));
                         if end.is_on_purpose {
                             // Before the answer, so that the user's next monitor cannot meet them.
@@ -220,7 +223,7 @@ impl MonitorSessions {
             MonitorRequest::Leave(number) => {
                 if !hello.read_only {
                     // A replica that has stopped has no conditions.
-                    self.act(hello, MonitorAction::Keep).await.ok();
+                    self.act(hello, MonitorAction::Forget).await.ok();
                 }
                 return MonitorReport::Result(number, Ok(None));
             }

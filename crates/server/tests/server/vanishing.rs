@@ -1,4 +1,4 @@
-//! What a monitor has set ends when it vanishes, and stays when it leaves on purpose.
+//! What a monitor has set ends when it leaves or vanishes.
 
 use std::time::Duration;
 
@@ -71,7 +71,7 @@ fn set(conditions: NetworkConditions) -> MonitorAction {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn conditions_end_with_the_last_session_of_their_monitor() {
-    use MonitorAction::{Attach, Forget, Keep};
+    use MonitorAction::{Attach, Forget};
     let cluster = start(true);
     for (name, actions, paused_by, cuts) in [
         ("ann", vec![Attach, set(conditions(true, &[1])), Forget], Some("--paused"), &[][..]),
@@ -89,9 +89,6 @@ async fn conditions_end_with_the_last_session_of_their_monitor() {
         ("bob", vec![Attach, set(conditions(true, &[2]))], Some("monitor ann"), &[2]),
         ("ann", vec![Forget], Some("monitor ann"), &[2]),
         ("bob", vec![Forget], None, &[]),
-        // What one monitor has left on purpose outlasts the next one.
-        ("ann", vec![Attach, set(conditions(false, &[1])), Keep, Forget], None, &[1]),
-        ("bob", vec![Attach, set(conditions(true, &[1, 2])), Forget], None, &[1]),
     ] {
         let case = format!("{name}: {actions:?}");
         act(&cluster, name, actions).await;
@@ -104,7 +101,7 @@ async fn conditions_end_with_the_last_session_of_their_monitor() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pause_and_a_crash_outlast_only_a_monitor_that_leaves_on_purpose() {
+async fn a_pause_and_a_crash_end_with_their_monitor() {
     let cluster = start(false);
     let disturb = async |name: &str| {
         let monitor = attach(&cluster, name).await;
@@ -117,11 +114,9 @@ async fn a_pause_and_a_crash_outlast_only_a_monitor_that_leaves_on_purpose() {
     wait_for(&cluster, |status| status.health == Health::Ready).await;
 
     disturb("bob").await.leave().await;
-    // Whichever end of a session comes last, it restores nothing.
-    act(&cluster, "bob", vec![MonitorAction::Forget]).await;
     let status = read(&cluster, ControlOperation::Status).await;
-    assert_eq!(status.health, Health::Failed("R0 is crashed by monitor bob".into()));
-    assert_eq!(status.paused_by.as_deref(), Some("monitor bob"));
+    assert!(!matches!(status.health, Health::Failed(_)), "{:?}", status.health);
+    assert_eq!(status.paused_by, None, "the pause has ended before the monitor");
     cluster.shutdown().await;
 }
 

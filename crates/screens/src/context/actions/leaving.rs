@@ -1,15 +1,10 @@
 //! The end of the monitor, or of its cluster. Replicas in other processes continue without the monitor,
-//! under the conditions that it leaves behind.
+//! and end its pause and its faults.
 
-use crate::context::{Context, Severity, ShownCluster, faults};
+use crate::context::{Context, Severity, ShownCluster};
 use crate::effect::UiEffect;
 use epaxos_core::observe::count::counted;
-use epaxos_core::observe::links::Delay;
 use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::{ReplicaView, View};
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
 
 impl Context {
     /// Returns whether the monitor saves this run when it ends. The data of other clusters stays
@@ -61,8 +56,7 @@ impl Context {
         [load, waiting, search].into_iter().flatten().collect()
     }
 
-    /// Quits the monitor. If other processes keep a paused or disturbed cluster, or if work would be
-    /// lost, the monitor first says so, and quits at the second command.
+    /// Quits the monitor. If work would be lost, the monitor first says so, and quits at the second command.
     pub(crate) fn leave(&mut self) {
         self.leave_or_ask(None);
     }
@@ -74,40 +68,12 @@ impl Context {
         self.leave_or_ask(Some(question).filter(|_| !self.feedback.asked_to_leave));
     }
 
-    /// Ends the pause and the faults of the live cluster, restarts its crashed replicas, and quits.
-    pub(crate) fn restore_and_leave(&mut self) {
-        let live = self.timeline.live_view(&self.view);
-        let commands = [
-            ScriptCommand::Unbreak { terms: Vec::new() },
-            ScriptCommand::Release { which: Vec::new() },
-            ScriptCommand::Heal { from: None, to: None },
-            ScriptCommand::Delay { delay: Delay::default(), on: Vec::new() },
-            ScriptCommand::Run,
-        ];
-        let restarts = crashed(live).iter().map(|replica| ScriptCommand::Restart { replica });
-        for command in commands.into_iter().chain(restarts) {
-            self.request(command);
-        }
-        self.feedback.effects.push(UiEffect::Quit);
-    }
-
-    /// Describes what would hold up the cluster after the end of the monitor.
-    pub(crate) fn legacy(&self) -> Option<String> {
-        let live = Some(self.timeline.live_view(&self.view));
-        let live = live.filter(|_| self.settings.cluster == ShownCluster::Attached)?;
-        let down = crashed(live).iter().map(|id| format!("{id} stays down"));
-        let parts: Vec<_> = disturbance(live).into_iter().chain(down).collect();
-        (!parts.is_empty()).then(|| parts.join(", and "))
-    }
-
     fn leave_or_ask(&mut self, otherwise: Option<String>) {
-        let offer =
-            |it| format!("{it}; quit again to leave it so, or Ctrl-R to restore it and leave");
         let is_expected = self.settings.saves_runs && !self.settings.has_lessons;
         let loses_work = self.timeline.has_work() && is_expected && !self.is_run_saved();
         let warning =
             "branches and bookmarks of this run are not saved; export them, or quit again to leave";
-        let question = self.legacy().map(offer).or_else(|| loses_work.then(|| warning.to_owned()));
+        let question = loses_work.then(|| warning.to_owned());
         match question.filter(|_| !self.feedback.asked_to_leave).or(otherwise) {
             Some(question) => {
                 self.feedback.asked_to_leave = true;
@@ -116,27 +82,4 @@ impl Context {
             None => self.feedback.effects.push(UiEffect::Quit),
         }
     }
-}
-
-/// Returns the replicas that a user has crashed inside their processes.
-fn crashed(view: &View) -> ReplicaSet {
-    let is_crashed = |it: &ReplicaView| !it.up && it.unreachable.is_none() && it.panic.is_none();
-    ReplicaId::all(view.replicas.len()).filter(|id| is_crashed(view.replica(*id))).collect()
-}
-
-/// Describes the conditions that hold up the cluster. `None` if there are none.
-fn disturbance(view: &View) -> Option<String> {
-    let conditions = NetworkConditions { topology: None, ..view.conditions.clone() };
-    if conditions.is_open() {
-        return None;
-    }
-    let state = match () {
-        () if conditions.paused => "the cluster stays paused",
-        () if faults::has_any(&conditions) => "the faults remain",
-        () => "the cluster stays in slow motion",
-    };
-    Some(match view.in_flight.held().count() as u64 {
-        0 => state.to_owned(),
-        held => format!("{state}, with {}", counted(held, "held message")),
-    })
 }

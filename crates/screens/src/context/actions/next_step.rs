@@ -56,6 +56,9 @@ impl Context {
     /// The time until the timer passes for all replicas, so that their timers keep their order.
     fn fire_timer(&mut self, replica: ReplicaId) {
         let Some((due, _)) = self.view.replica(replica).timer else { return };
+        if !self.has_consent_to(&ScriptCommand::Wake { replica }) {
+            return;
+        }
         if !self.view.conditions.paused {
             self.submit(ScriptCommand::Pause);
         }

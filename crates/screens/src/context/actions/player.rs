@@ -6,6 +6,7 @@ use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
 use crate::shell::rates::RateChange;
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::StepCount;
 
 impl Context {
     pub(crate) fn ahead(&self) -> Ahead {
@@ -55,6 +56,9 @@ impl Context {
         if self.has_real_time() || self.playback.on || self.ahead() != Ahead::Time {
             return self.play_or_pause();
         }
+        if !self.has_consent_to(&ScriptCommand::Pause) {
+            return;
+        }
         self.start_playback();
         if !self.view.conditions.paused {
             self.submit(ScriptCommand::Pause);
@@ -68,6 +72,9 @@ impl Context {
             Ahead::RecordedSteps => self.skip_steps(1),
             Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
             Ahead::Time | Ahead::Deliveries => {
+                if !self.has_consent_to(&ScriptCommand::Step { count: StepCount::Some(1) }) {
+                    return;
+                }
                 if self.player().pauses_for_step() {
                     self.submit(ScriptCommand::Pause);
                 }

@@ -27,6 +27,9 @@ impl Context {
     /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
     /// a branch. Panes need not know which one is displayed.
     pub fn submit(&mut self, command: ScriptCommand) {
+        if !self.has_consent_to(&command) {
+            return;
+        }
         self.submitted.push(command.clone());
         // The help includes the commands of the screen, which the cluster does not know.
         if let ScriptCommand::Help { command } = &command {

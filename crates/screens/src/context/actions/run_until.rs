@@ -36,6 +36,10 @@ impl Context {
     /// Runs the live cluster. Sets a breakpoint if one can express the goal; otherwise the screen
     /// checks each new entry.
     fn start_until(&mut self, goal: Goal) -> Result<(), String> {
+        // The run ends with a pause.
+        if !self.has_consent_to(&ScriptCommand::Pause) {
+            return Ok(());
+        }
         self.end_until();
         let mut unbreak = None;
         if goal.is_breakpoint() {

@@ -161,13 +161,11 @@ impl LiveReplicas {
         }
     }
 
-    /// Stops the replicas of this process, or leaves those of others. These keep their conditions only
-    /// if the monitor leaves on purpose.
-    pub(crate) async fn end(&self, on_purpose: bool) {
+    /// Stops the replicas of this process, or leaves those of others.
+    pub(crate) async fn end(&self) {
         match self {
             Self::Embedded(cluster) => cluster.shutdown().await,
-            Self::Remote(cluster) if on_purpose => cluster.leave().await,
-            Self::Remote(cluster) => cluster.vanish().await,
+            Self::Remote(cluster) => cluster.leave().await,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Which monitor has disturbed the replica, and the end of the disturbances of one that has vanished.
+//! Which monitor has disturbed the replica, and the end of the disturbances of one that is gone.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use epaxos_protocol::time::Time;
 pub(super) struct Monitors {
     /// The number of sessions of each monitor that are open, or have vanished recently.
     sessions: BTreeMap<Arc<str>, usize>,
-    /// The conditions that end with no monitor: those of the start, and those left behind on purpose.
+    /// The conditions that end with no monitor: those of the start, and of the monitor in this process.
     kept: NetworkConditions,
     /// The monitor with which all other conditions end. It has changed them last.
     conditions_of: Option<Arc<str>>,
@@ -84,8 +84,7 @@ impl Driver {
         name: &Arc<str>,
         action: MonitorAction,
     ) -> Result<(), ControlError> {
-        let (has_conditions, has_crash) = self.monitors.owned_by(name);
-        self.is_overruled &= !matches!(action, MonitorAction::Keep | MonitorAction::Forget);
+        self.is_overruled &= !matches!(action, MonitorAction::Forget);
         match action {
             MonitorAction::Attach => *self.monitors.sessions.entry(name.clone()).or_default() += 1,
             MonitorAction::Execute(operation) => {
@@ -94,18 +93,6 @@ impl Driver {
                         .map_err(|reason| ControlError::Remote { replica: self.id(), reason })?;
                 }
                 return self.execute(now, Some(name), operation);
-            }
-            MonitorAction::Keep => {
-                if has_conditions {
-                    // Breakpoints end with their session in any case.
-                    let conditions = self.node.gate().conditions();
-                    let paused = conditions.paused && !self.is_stopped_at_breakpoint;
-                    let breakpoints = Vec::new();
-                    self.monitors.kept =
-                        NetworkConditions { paused, breakpoints, ..conditions.clone() };
-                    self.monitors.conditions_of = None;
-                }
-                self.monitors.crash_of.take_if(|_| has_crash);
             }
             MonitorAction::Preview(next, sender) => {
                 self.check_small()?;
@@ -167,12 +154,12 @@ impl Driver {
         }
     }
 
-    /// Ends what a vanished monitor has set.
+    /// Ends what a monitor has set, after it has left or vanished.
     fn restore(&mut self, now: Time, name: &Arc<str>) -> Result<(), ControlError> {
         let (id, (has_conditions, has_crash)) = (self.id(), self.monitors.owned_by(name));
         let conditions = self.monitors.kept.clone();
         if has_conditions && conditions != *self.node.gate().conditions() {
-            warn!("{id} ends the pause and the faults of monitor {name}, which has vanished");
+            warn!("{id} ends the pause and the faults of monitor {name}, which is gone");
             self.breakpoints.clear();
             self.execute(now, None, UserOperation::SetConditions(conditions.clone().into()))?;
             let by = format!("the loss of {name}").into();
@@ -183,7 +170,7 @@ impl Driver {
             }
         }
         if has_crash {
-            warn!("{id} restarts, because monitor {name} has crashed it and has vanished");
+            warn!("{id} restarts, because monitor {name} has crashed it and is gone");
             self.execute(self.clock.now(), None, UserOperation::Restart)?;
         }
         Ok(())

@@ -83,8 +83,6 @@ pub enum MonitorAction {
     Attach,
     /// It executes an operation.
     Execute(UserOperation),
-    /// It leaves on purpose. Its conditions and its crash outlast it.
-    Keep,
     /// One of its sessions is over. After the last one, its conditions and its crash end.
     Forget,
     /// It asks for the step that an input would cause now. A large replica refuses.

@@ -1,0 +1,56 @@
+//! The question before an attached monitor first disturbs its cluster, which may have other clients.
+
+use std::time::Duration;
+
+use crate::context::{Context, Severity, ShownCluster};
+use crate::shell::front_end::FrontEnd;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::load::LoadWord;
+
+/// Whether other clients of the cluster would notice a command. A proposal is what any client does.
+pub(crate) fn disturbs(command: &ScriptCommand) -> bool {
+    let is_harmless = command.is_read_only()
+        || command.proposal().is_some()
+        || matches!(
+            command,
+            ScriptCommand::Batch { .. }
+                | ScriptCommand::Settle
+                | ScriptCommand::Answered
+                | ScriptCommand::Sleep { .. }
+                | ScriptCommand::Load { rate: Some(LoadWord::Off), .. }
+        );
+    !is_harmless
+}
+
+impl Context {
+    /// Records that the user has confirmed a disturbance in another way.
+    pub(crate) fn give_consent(&mut self) {
+        self.requests.consent.is_given = true;
+    }
+
+    /// Returns whether a command may go to the displayed cluster. If not, asks the user. An action of several commands
+    /// calls this before its first effect.
+    pub(super) fn has_consent_to(&mut self, command: &ScriptCommand) -> bool {
+        // A program cannot answer, and means what it sends.
+        let has_person = matches!(self.front_end(), FrontEnd::Terminal | FrontEnd::Plain);
+        let is_shared = self.settings.cluster == ShownCluster::Attached && self.showing().is_live();
+        if !has_person || !is_shared || !disturbs(command) {
+            return true;
+        }
+        let now = self.clock.unwrap_or_default();
+        let consent = &mut self.requests.consent;
+        consent.questions.retain(|(_, asked_at)| now.saturating_sub(*asked_at) < QUESTION_TIME);
+        consent.is_given |= consent.questions.iter().any(|(asked, _)| asked == command);
+        if consent.is_given {
+            return true;
+        }
+        consent.questions.push((command.clone(), now));
+        let question =
+            format!("{command} affects all clients of this cluster; repeat it to go ahead");
+        self.notify(question, Severity::Bad);
+        false
+    }
+}
+
+/// How long the question waits for its answer. A later key is another slip.
+const QUESTION_TIME: Duration = Duration::from_secs(30);
