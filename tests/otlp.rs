@@ -32,6 +32,7 @@ struct TestCollector {
     metrics: mpsc::UnboundedSender<metrics::ExportMetricsServiceRequest>,
     logs: mpsc::UnboundedSender<logs::ExportLogsServiceRequest>,
     has_hung: Arc<AtomicBool>,
+    has_accepted: Arc<AtomicBool>,
 }
 
 fn check_token<T>(request: &Request<T>) -> Result<(), Status> {
@@ -51,7 +52,12 @@ impl MetricsService for TestCollector {
             std::future::pending::<()>().await;
         }
         self.metrics.send(request.into_inner()).ok();
-        Ok(Response::new(metrics::ExportMetricsServiceResponse::default()))
+        let error_message = "too many series".to_owned();
+        let partial =
+            metrics::ExportMetricsPartialSuccess { rejected_data_points: 2, error_message };
+        // The log names only the first of several failures in a row, so a success comes before.
+        let partial_success = self.has_accepted.swap(true, Ordering::Relaxed).then_some(partial);
+        Ok(Response::new(metrics::ExportMetricsServiceResponse { partial_success }))
     }
 }
 
@@ -67,11 +73,12 @@ impl LogsService for TestCollector {
     }
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn a_collector_receives_the_metrics_and_the_log() {
     let (metrics, mut received_metrics) = mpsc::unbounded_channel();
     let (logs, mut received_logs) = mpsc::unbounded_channel();
-    let collector = TestCollector { metrics, logs, has_hung: Arc::default() };
+    let collector =
+        TestCollector { metrics, logs, has_hung: Arc::default(), has_accepted: Arc::default() };
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = format!("http://{}", listener.local_addr().expect("an address"));
     let server = Server::builder()
@@ -83,12 +90,13 @@ async fn a_collector_receives_the_metrics_and_the_log() {
     let config = config(folder.path(), "config.json", &ports.endpoints());
     let prefix = [
         "env",
+        "OTEL_SERVICE_NAME=locks",
         "OTEL_METRIC_EXPORT_INTERVAL=200",
         "OTEL_EXPORTER_OTLP_METRICS_TIMEOUT=500",
         "OTEL_EXPORTER_OTLP_HEADERS=team=a, invalid, Authorization=Basic%20YQ==",
     ];
     let options = ["-v", "--otlp", &address].map(OsStr::new);
-    let _replica = Process::start_with(&prefix, 0, &config, &options);
+    let replica = Process::start_with(&prefix, 0, &config, &options);
 
     let wait = Duration::from_mins(1);
     let request = tokio::time::timeout(wait, received_metrics.recv()).await.expect("metrics");
@@ -96,6 +104,8 @@ async fn a_collector_receives_the_metrics_and_the_log() {
     let attributes = all.resource.expect("a description of the replica").attributes;
     let instance = attributes.iter().find(|it| it.key == "service.instance.id").expect("a name");
     assert!(format!("{:?}", instance.value).contains("R0"), "{instance:?}");
+    let service = attributes.iter().find(|attribute| attribute.key == "service.name");
+    assert!(format!("{service:?}").contains("locks"), "{service:?}");
     let metrics = &all.scope_metrics[0].metrics;
     let of = |name: &str| {
         let found = metrics.iter().find(|metric| metric.name == name);
@@ -113,4 +123,17 @@ async fn a_collector_receives_the_metrics_and_the_log() {
     let all = request.expect("log events").resource_logs.remove(0);
     let text = format!("{:?}", all.scope_logs);
     assert!(text.contains("R0 listens at"), "{text}");
+    replica.wait_for_line("the collector has rejected 2 data points: \"too many series\"");
+}
+
+#[test]
+fn an_inherited_endpoint_with_tls_does_not_stop_the_start() {
+    let (ports, folder) = (Ports::reserve(3), TempDir::new().expect("a folder"));
+    let config = config(folder.path(), "config.json", &ports.endpoints());
+    let replica =
+        Process::start(&["env", "OTEL_EXPORTER_OTLP_ENDPOINT=https://localhost:1"], 0, &config);
+    replica.wait_for_line(
+        "R0 ignores OTEL_EXPORTER_OTLP_ENDPOINT: the collector at https://localhost:1 needs TLS",
+    );
+    replica.wait_for_line("R0 listens at");
 }

@@ -16,7 +16,7 @@ pub(crate) struct HostArguments {
     /// Listen at ADDRESS, such as 9000 or 10.0.0.7:9000 [default: the endpoint in --config]
     #[arg(long, value_name = "ADDRESS", help_heading = "Host")]
     pub listen: Option<ListenAddress>,
-    /// Serve metrics and health checks over HTTP at ADDRESS, such as 9090
+    /// Serve metrics and health checks over HTTP at ADDRESS; a port alone, such as 9090, is one where the replica listens
     #[arg(long, value_name = "ADDRESS", help_heading = "Host")]
     pub metrics_listen: Option<ListenAddress>,
     /// Send metrics and the log to the OpenTelemetry collector at URL, such as http://localhost:4317
@@ -36,10 +36,17 @@ impl HostArguments {
     /// one. Call this on a runtime.
     #[cfg(feature = "otlp")]
     pub(crate) fn exporter(&self, id: ReplicaId) -> anyhow::Result<Option<OtlpExporter>> {
-        let variable = || std::env::var("OTEL_EXPORTER_OTLP_ENDPOINT").ok();
-        let address = self.otlp.clone().or_else(variable).filter(|address| !address.is_empty());
-        let exporter = address.map(|address| OtlpExporter::new(id, &address)).transpose();
-        exporter.map_err(|error| UsageError(error.to_string()).into())
+        const VARIABLE: &str = "OTEL_EXPORTER_OTLP_ENDPOINT";
+        let is_set = |address: &String| !address.is_empty();
+        if let Some(address) = &self.otlp {
+            let exporter = is_set(address).then(|| OtlpExporter::new(id, address)).transpose();
+            return exporter.map_err(|error| UsageError(error.to_string()).into());
+        }
+        let Some(address) = std::env::var(VARIABLE).ok().filter(is_set) else { return Ok(None) };
+        // The variable may be meant for other programs on this host, so it must not stop the replica.
+        let warn =
+            |error: &_| crate::cli::output::notify(&format!("{id} ignores {VARIABLE}: {error}"));
+        Ok(OtlpExporter::new(id, &address).inspect_err(warn).ok())
     }
 
     /// Returns who may connect to the replica.

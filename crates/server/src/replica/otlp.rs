@@ -10,14 +10,17 @@ use std::time::{Duration, SystemTime};
 use opentelemetry::KeyValue;
 use opentelemetry_appender_tracing::layer::OpenTelemetryTracingBridge;
 use opentelemetry_otlp::{ExporterBuildError, LogExporter, WithExportConfig};
-use opentelemetry_proto::tonic::collector::metrics::v1::ExportMetricsServiceRequest;
 use opentelemetry_proto::tonic::collector::metrics::v1::metrics_service_client::MetricsServiceClient;
+use opentelemetry_proto::tonic::collector::metrics::v1::{
+    ExportMetricsPartialSuccess, ExportMetricsServiceRequest,
+};
 use opentelemetry_proto::tonic::common::v1 as common;
 use opentelemetry_proto::tonic::metrics::v1 as wire;
 use opentelemetry_proto::tonic::metrics::v1::metric::Data;
 use opentelemetry_proto::tonic::metrics::v1::number_data_point::Value;
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::logs::SdkLoggerProvider;
+use opentelemetry_sdk::resource::EnvResourceDetector;
 use percent_encoding::percent_decode_str;
 use tokio::time::{MissedTickBehavior, timeout};
 use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue};
@@ -49,6 +52,11 @@ pub enum OtlpError {
     /// The address is not valid.
     #[error("\"{0}\" is not the address of a collector, such as http://localhost:4317")]
     Address(String),
+    /// The address asks for TLS.
+    #[error(
+        "the collector at {0} needs TLS, which this program lacks; use one on this host, with http://"
+    )]
+    Secure(String),
     /// The library reports another error.
     #[error("cannot send the log to a collector: {0}")]
     Exporter(#[from] ExporterBuildError),
@@ -60,15 +68,14 @@ impl OtlpExporter {
     pub fn new(id: ReplicaId, address: &str) -> Result<Self, OtlpError> {
         let invalid = || OtlpError::Address(address.to_owned());
         // The connection has no TLS. A collector usually runs on the same host.
+        if address.starts_with("https://") {
+            return Err(OtlpError::Secure(address.to_owned()));
+        }
         if !address.starts_with("http://") {
             return Err(invalid());
         }
         let endpoint = Endpoint::from_shared(address.to_owned()).map_err(|_| invalid())?;
-        let resource = Resource::builder()
-            .with_service_name("epaxos-tui")
-            .with_attribute(KeyValue::new("service.instance.id", id.to_string()))
-            .with_attribute(KeyValue::new("service.version", env!("CARGO_PKG_VERSION")))
-            .build();
+        let resource = resource(id);
         let exporter = LogExporter::builder().with_tonic().with_endpoint(address).build()?;
         let logs = SdkLoggerProvider::builder().with_resource(resource.clone());
         Ok(Self { endpoint, resource, logs: logs.with_batch_exporter(exporter).build() })
@@ -106,13 +113,36 @@ impl OtlpExporter {
             let request = Request::from_parts(metadata.clone(), Extensions::new(), request);
             let answer = timeout(limit, client.export(request)).await;
             let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer")));
+            let failure = match answer {
+                Ok(answer) => answer.into_inner().partial_success.and_then(describe_partial),
+                Err(status) => Some(format!("has not received the metrics: {status}")),
+            };
             // The log reports only the first of several failures in a row.
-            if let (Err(status), false) = (&answer, has_failed) {
-                warn!("the collector has not received the metrics: {status}");
+            if let (Some(failure), false) = (&failure, has_failed) {
+                warn!("the collector {failure}");
             }
-            has_failed = answer.is_err();
+            has_failed = failure.is_some();
         }
     }
+}
+
+/// Describes the replica. `OTEL_SERVICE_NAME` and `OTEL_RESOURCE_ATTRIBUTES` take precedence.
+fn resource(id: ReplicaId) -> Resource {
+    let name = env::var("OTEL_SERVICE_NAME").ok().filter(|name| !name.is_empty());
+    Resource::builder()
+        .with_service_name("epaxos-tui")
+        .with_attribute(KeyValue::new("service.instance.id", id.to_string()))
+        .with_attribute(KeyValue::new("service.version", env!("CARGO_PKG_VERSION")))
+        .with_detector(Box::new(EnvResourceDetector::new()))
+        .with_attributes(name.map(|name| KeyValue::new("service.name", name)))
+        .build()
+}
+
+/// Says what a collector has rejected, or warns of. An empty answer stands for a full success.
+fn describe_partial(partial: ExportMetricsPartialSuccess) -> Option<String> {
+    let ExportMetricsPartialSuccess { rejected_data_points, error_message } = partial;
+    (rejected_data_points > 0 || !error_message.is_empty())
+        .then(|| format!("has rejected {rejected_data_points} data points: {error_message:?}"))
 }
 
 /// When metrics were measured, in nanoseconds since 1970.
