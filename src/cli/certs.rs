@@ -14,7 +14,9 @@ use crate::cli::output::print;
 use crate::files::output::{Claim, IfExists, create_folder, write_secret};
 use crate::files::{FileKind, list_folder, read_bytes, read_text};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
+use epaxos_server::security::authority::{
+    CertificateAuthority, KeyAndCertificate, Validity, check_host,
+};
 use epaxos_server::security::identity::PeerIdentity;
 
 /// A certificate to issue.
@@ -77,11 +79,12 @@ fn requests(arguments: &CertsArguments) -> anyhow::Result<Vec<CertificateRequest
     let config = arguments.config.as_deref().expect("clap requires it without a client");
     let config = read_config(config, arguments.first.replicas)?;
     arguments.id.map_or(Ok(()), |id| check_listed(&config, id.0))?;
+    config.endpoints.iter().try_for_each(|endpoint| check_host(&endpoint.host))?;
     let mut replicas =
         config.endpoints.into_iter().enumerate().map(|(index, endpoint)| CertificateRequest {
             stem: format!("replica-{index}"),
             identity: PeerIdentity::Replica(ReplicaId::from_index(index)),
-            hosts: vec![endpoint.host],
+            hosts: [&*endpoint.host].into_iter().chain(SHARED_NAMES).map(str::to_owned).collect(),
             claim: None,
         });
     if let Some(id) = arguments.id {
@@ -190,6 +193,9 @@ fn path(folder: &Path, stem: &str, extension: &str) -> PathBuf {
 fn now() -> SystemTime {
     SystemTime::now()
 }
+
+/// The further names of each replica, for clients that reach it through a forwarded port or a load balancer.
+const SHARED_NAMES: [&str; 2] = ["localhost", "epaxos-client"];
 
 /// The name of the authority's files, without an extension.
 const AUTHORITY: &str = "ca";

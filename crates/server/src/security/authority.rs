@@ -6,6 +6,7 @@ use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, SanType,
 };
+use tokio_rustls::rustls::pki_types::DnsName;
 
 use crate::security::identity::PeerIdentity;
 
@@ -110,8 +111,16 @@ fn alternative_name(host: &str) -> Result<SanType, IssueError> {
     if let Ok(address) = bare.parse() {
         return Ok(SanType::IpAddress(address));
     }
-    let name = host.try_into().map_err(|_| IssueError::Host(host.to_owned()))?;
-    Ok(SanType::DnsName(name))
+    let invalid = || IssueError::Host(host.to_owned());
+    DnsName::try_from(host).map_err(|_| invalid())?;
+    // A client may dial an absolute name, but the name in a certificate has no final dot.
+    let name = host.strip_suffix('.').unwrap_or(host);
+    Ok(SanType::DnsName(name.try_into().map_err(|_| invalid())?))
+}
+
+/// Checks that a certificate can name this host.
+pub fn check_host(host: &str) -> Result<(), IssueError> {
+    alternative_name(host).map(drop)
 }
 
 /// The maximum difference between the clocks of two hosts.
@@ -151,6 +160,19 @@ mod tests {
             let renewed = again.issue(&identity, &hosts, Some(&own.key), validity()).unwrap();
             assert_eq!(renewed.key, own.key);
             assert_eq!(credentials(&root, &renewed).unwrap().identity, identity);
+        }
+    }
+
+    #[test]
+    fn a_certificate_is_valid_for_its_host_with_or_without_a_final_dot() {
+        let (authority, root) = CertificateAuthority::create(validity()).unwrap();
+        let identity = PeerIdentity::Replica(ReplicaId(0));
+        for host in ["db-0.example.org.", "db-0.example.org", "project_db_1"] {
+            let own = authority.issue(&identity, &[host], None, validity()).unwrap();
+            assert!(credentials(&root, &own).unwrap().is_valid_for(host), "{host}");
+        }
+        for host in ["bad host", "", "a..b", "*.example.org", "10.0.0.256", "bücher.example"] {
+            assert!(check_host(host).is_err(), "{host}");
         }
     }
 
