@@ -80,6 +80,45 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: epaxos}
             exp_annotations: {summary: Prometheus finds no target for 1 of the replicas.}
+  - name: pods share their job with other programs; one dies, one vanishes, and another namespace stays healthy
+    interval: 15s
+    input_series:
+      - {series: 'up{job="kubernetes-pods", namespace="a", pod="web", instance="web"}', values: 0x60}
+      - {series: 'up{job="kubernetes-pods", namespace="a", pod="epaxos-0", instance="a-0"}', values: 1x60}
+      - {series: 'epaxos_ready{job="kubernetes-pods", namespace="a", pod="epaxos-0", instance="a-0"}', values: 1x60}
+      - {series: 'epaxos_cluster_replicas{job="kubernetes-pods", namespace="a", pod="epaxos-0", instance="a-0"}', values: 3x60}
+      - {series: 'up{job="kubernetes-pods", namespace="a", pod="epaxos-1", instance="a-1"}', values: 1x36 stale}
+      - {series: 'epaxos_ready{job="kubernetes-pods", namespace="a", pod="epaxos-1", instance="a-1"}', values: 1x36 stale}
+      - {series: 'up{job="kubernetes-pods", namespace="a", pod="epaxos-2", instance="a-2"}', values: 1x16 0x44}
+      - {series: 'epaxos_ready{job="kubernetes-pods", namespace="a", pod="epaxos-2", instance="a-2"}', values: 1x16 stale}
+      - {series: 'up{job="kubernetes-pods", namespace="b", pod="epaxos-0", instance="b-0"}', values: 1x60}
+      - {series: 'epaxos_ready{job="kubernetes-pods", namespace="b", pod="epaxos-0", instance="b-0"}', values: 1x60}
+      - {series: 'epaxos_cluster_replicas{job="kubernetes-pods", namespace="b", pod="epaxos-0", instance="b-0"}', values: 3x60}
+      - {series: 'up{job="kubernetes-pods", namespace="b", pod="epaxos-1", instance="b-1"}', values: 1x60}
+      - {series: 'epaxos_ready{job="kubernetes-pods", namespace="b", pod="epaxos-1", instance="b-1"}', values: 1x60}
+      - {series: 'up{job="kubernetes-pods", namespace="b", pod="epaxos-2", instance="b-2"}', values: 1x60}
+      - {series: 'epaxos_ready{job="kubernetes-pods", namespace="b", pod="epaxos-2", instance="b-2"}', values: 1x60}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: EpaxosNoMajority, exp_alerts: []}
+      - {eval_time: 3m, alertname: EpaxosReplicaDown, exp_alerts: []}
+      - {eval_time: 8m, alertname: EpaxosNoMajority, exp_alerts: []}
+      - {eval_time: 8m, alertname: EpaxosReplicaMissing, exp_alerts: []}
+      - eval_time: 8m
+        alertname: EpaxosReplicaDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kubernetes-pods, namespace: a, pod: epaxos-2, instance: a-2}
+            exp_annotations: {summary: a-2 does not answer. Start it with its data folder.}
+      - eval_time: 13m
+        alertname: EpaxosReplicaMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kubernetes-pods, namespace: a}
+            exp_annotations: {summary: Prometheus finds no target for 1 of the replicas.}
+      - eval_time: 13m
+        alertname: EpaxosNoMajority
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kubernetes-pods, namespace: a}
+            exp_annotations:
+              summary: The cluster serves no clients, because a majority of its replicas is not ready.
   - name: a store fills up
     interval: 1m
     input_series:

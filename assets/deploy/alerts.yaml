@@ -1,28 +1,36 @@
-# Alerts of Prometheus for a cluster whose replicas are the job `epaxos`.
+# Alerts of Prometheus. A cluster consists of the replicas in one job and namespace, and the job may have any name.
 groups:
   - name: epaxos
     rules:
+      - record: epaxos:up
+        # A job such as kubernetes-pods also has other programs. A replica is a target that has answered as one, or
+        # that has our name.
+        expr: >-
+          (up and last_over_time(epaxos_ready[1d]))
+          or up{job="epaxos"}
+          or up{app="epaxos"}
       - alert: EpaxosNoMajority
         # Only a ready replica knows the members: others may wait to join, or be removed. A replica that is down has
         # no series, and a sum over no series has no value.
         expr: >-
-          sum by (job) (epaxos_ready{job="epaxos"})
-          <= max by (job) (epaxos_cluster_replicas{job="epaxos"} and epaxos_ready == 1) / 2
-          or sum by (job) (epaxos_ready{job="epaxos"}) == 0
-          or absent(epaxos_ready{job="epaxos"})
+          sum by (job, namespace) (epaxos_ready)
+          <= max by (job, namespace) (epaxos_cluster_replicas and epaxos_ready == 1) / 2
+          or (count by (job, namespace) (epaxos:up or last_over_time(epaxos_ready[1h]))
+          unless count by (job, namespace) (epaxos_ready == 1))
+          or absent(epaxos:up or last_over_time(epaxos_ready[1h]))
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: The cluster serves no clients, because a majority of its replicas is not ready.
       - alert: EpaxosReplicaDown
-        expr: up{job="epaxos"} == 0
+        expr: epaxos:up == 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer. Start it with its data folder."
       - alert: EpaxosReplicaMissing
         # With service discovery, a replica that has vanished has no series `up` either.
-        expr: max by (job) (epaxos_cluster_replicas{job="epaxos"}) - count by (job) (up{job="epaxos"}) > 0
+        expr: max by (job, namespace) (epaxos_cluster_replicas) - count by (job, namespace) (epaxos:up) > 0
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -1,14 +1,14 @@
-# Five replicas that store their state, for Kubernetes:
+# Five replicas that store their state, with mutual TLS, for Kubernetes. Run this in the folder of this file:
 #
-#   kubectl apply --filename assets/deploy/kubernetes.yaml
+#   epaxos-tui certs certs --config config.json
+#   kubectl apply --kustomize .
 #
 # The image must be in a registry that the cluster reaches. It contains the names epaxos-0.epaxos to
 # epaxos-4.epaxos, so the names of the StatefulSet and of its service must stay as they are.
 #
-# Once all replicas are ready, set JOIN below to --join, and apply the file again. A replica that loses its volume
-# then waits until you admit it. If one has lost it before, also delete its pod.
+# If R2 has lost its volume, set JOIN below to --join, apply again, and delete its pod. Then admit it:
 #
-#   kubectl exec epaxos-2 -- epaxos-tui members replace 2 --config /etc/epaxos/config.json
+#   kubectl exec epaxos-2 -- epaxos-operator members replace 2
 apiVersion: v1
 kind: Service
 metadata:
@@ -24,7 +24,7 @@ spec:
     - {name: grpc, port: 9000}
     - {name: metrics, port: 9090}
 ---
-# Clients connect to this service. It forwards them to replicas that are ready.
+# Clients connect to this service, with a certificate from the folder certs. It forwards them to replicas that are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -72,10 +72,12 @@ spec:
           args:
             - >-
               exec epaxos-tui replica --id auto --config /etc/epaxos/config.json --data /data
-              --listen 9000 --metrics-listen 9090 --insecure $JOIN
+              --listen 9000 --metrics-listen 9090
+              --tls-ca /certs/ca.pem --tls-cert /certs/replica.pem --tls-key /certs/replica.key $JOIN
           env:
-            # Empty for a new cluster, and then --join.
+            # Empty for a new cluster. With --join, a replica without data waits until you admit it.
             - {name: JOIN, value: ""}
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           ports:
             - {name: grpc, containerPort: 9000}
             - {name: metrics, containerPort: 9090}
@@ -101,6 +103,15 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
+            # A replica does not see the keys of the others.
+            - {name: certs, mountPath: /certs/ca.pem, subPath: ca.pem}
+            - {name: certs, mountPath: /certs/replica.pem, subPathExpr: $(POD).pem}
+            - {name: certs, mountPath: /certs/replica.key, subPathExpr: $(POD).key}
+            - {name: certs, mountPath: /certs/operator.pem, subPath: operator.pem}
+            - {name: certs, mountPath: /certs/operator.key, subPath: operator.key}
+      volumes:
+        - name: certs
+          secret: {secretName: epaxos-certs}
   volumeClaimTemplates:
     - metadata:
         name: data

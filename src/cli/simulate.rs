@@ -72,7 +72,9 @@ pub(crate) fn merge(files: &[PathBuf]) -> anyhow::Result<()> {
     let mut all: Option<SearchResult> = None;
     for file in files {
         let text = read_text(file, FileKind::SearchResults)?;
-        for (line, number) in text.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()) {
+        // The log of a container also has standard error, where a search names its violation.
+        let is_result = |line: &str| !line.trim().is_empty() && !line.starts_with("epaxos-tui: ");
+        for (line, number) in text.lines().zip(1..).filter(|(line, _)| is_result(line)) {
             let failed = |reason| anyhow!("{}, line {number}: {reason}", file.display());
             let result = serde_json::from_str(line)
                 .map_err(|_| failed("this is not a result of 'sim --json'".to_owned()))?;

@@ -54,8 +54,12 @@ pub fn metrics_address(process: &Process) -> String {
 
 /// Returns the status and the text of an HTTP page.
 pub fn get(address: &str, path: &str) -> (u16, String) {
+    request(address, "GET", path)
+}
+
+fn request(address: &str, method: &str, path: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(address).expect("the server listens");
-    write!(stream, "GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n").expect("a request");
+    write!(stream, "{method} {path} HTTP/1.1\r\nHost: {address}\r\n\r\n").expect("a request");
     let mut answer = String::new();
     stream.read_to_string(&mut answer).expect("an answer");
     let (head, text) = answer.split_once("\r\n\r\n").expect("a head");
@@ -75,6 +79,9 @@ fn a_replica_is_ready_while_it_reaches_a_majority() {
     wait_for_status(503, "R0 reaches 0 other replicas, and needs 1 for a majority\n");
     assert_eq!(get(&address, "/livez"), (200, "ok\n".to_owned()));
     assert_eq!(get(&address, "/other").0, 404);
+    assert_eq!(request(&address, "HEAD", "/readyz"), (503, String::new()));
+    assert_eq!(request(&address, "HEAD", "/livez"), (200, String::new()));
+    assert_eq!(request(&address, "POST", "/livez").0, 405);
     for (service, status) in
         [("epaxos.v1.Kv", "NOT_SERVING"), ("epaxos.v1.Replica", "SERVING"), ("", "SERVING")]
     {
@@ -117,16 +124,17 @@ fn long_a_paused_replica_says_who_has_paused_it() {
     let run = |script: &str| {
         let file = cluster.folder.path().join("test.script");
         fs::write(&file, script).expect("a file");
-        let mut run = assert_cmd::Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
-        run.env("USER", "bob").arg("run").arg(file).arg("--attach").arg(&cluster.config);
-        run.assert().success();
+        let mut run = std::process::Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
+        Process::spawn(
+            run.env("USER", "bob").arg("run").arg(file).arg("--attach").arg(&cluster.config),
+        )
     };
     check("--paused");
-    run("run");
+    assert!(run("run").wait_for_end().success());
     first.wait_for_line("R0 is resumed by monitor bob (process ");
     wait_for("R0 is ready", || (get(&address, "/readyz").0 == 200).then_some(()));
     assert!(get(&address, "/metrics").1.contains("\nepaxos_paused 0\n"));
-    run("settle\npause");
+    let _script = run("settle\npause\nsleep 10m");
     check("monitor bob (process ");
 }
 

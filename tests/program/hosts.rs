@@ -15,14 +15,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use epaxos_core::check::linearization::{OrderVerdict, verdict};
+use epaxos_server::Credentials;
 use tokio::runtime::{Handle, Runtime};
 use tokio::task::JoinHandle;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::durability::{CLIENTS, History, KEYS, TestClient};
+use crate::security::connect;
+use crate::support::processes::config;
 use crate::support::waiting::wait_for;
 use crate::support::wire::PutRequest;
 use crate::support::wire::kv_client::KvClient;
@@ -193,15 +196,15 @@ impl Hosts {
             run(&words.collect::<Vec<_>>())
         };
         let old = &self.containers[id];
-        let volume = run(&["docker", "inspect", "-f", "{{range .Mounts}}{{.Name}}{{end}}", old]);
+        let data = r#"{{range .Mounts}}{{if eq .Destination "/data"}}{{.Name}}{{end}}{{end}}"#;
+        let volume = run(&["docker", "inspect", "-f", data, old]);
         run(&["docker", "rm", "--force", old]);
         run(&["docker", "volume", "rm", volume.trim()]);
         // The volume only refers to this disk.
         fs::remove_dir_all(self.disk(id).join(format!("replica-{id}"))).expect("the folder exists");
         compose(&format!("up --detach epaxos-{id}"));
         compose(&format!("ps --quiet epaxos-{id}")).trim().clone_into(&mut self.containers[id]);
-        let replace = format!("members replace {id} --config /etc/epaxos/config.json");
-        let members = compose(&format!("exec -T epaxos-{id} epaxos-tui {replace}"));
+        let members = compose(&format!("exec -T epaxos-{id} epaxos-operator members replace {id}"));
         print!("{members}");
         assert!(members.starts_with("epoch 1\n"));
         self.wait_until_ready();
@@ -252,6 +255,29 @@ impl Load {
     }
 }
 
+fn client_credentials(folder: &Path) -> Credentials {
+    let read = |name| fs::read(folder.join(name)).expect("a certificate or a key");
+    Credentials::from_pem(&read("ca.pem"), &read("client.pem"), &read("client.key")).expect("valid")
+}
+
+/// Checks that a host without a certificate can neither read, back up nor pause the cluster.
+fn check_strangers_stay_out(address: &str) {
+    let folder = tempfile::tempdir().expect("a folder");
+    let endpoints: Vec<_> =
+        (9001..9001 + REPLICAS).map(|port| format!("{address}:{port}")).collect();
+    config(folder.path(), "config.json", &endpoints);
+    fs::write(folder.path().join("script"), "pause").expect("a file");
+    for line in [
+        "propose --timeout 2s list",
+        "backup stolen --timeout 2s",
+        "run script --attach config.json",
+    ] {
+        let mut command = assert_cmd::Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
+        let refused = command.current_dir(&folder).args(line.split(' ')).assert().failure();
+        refused.stderr(predicates::str::contains("accepts only TLS connections"));
+    }
+}
+
 /// Verifies the files of the stopped replicas.
 fn verify(disks: &Path) {
     for id in 0..REPLICAS {
@@ -274,10 +300,8 @@ fn replicas_on_failing_hosts_lose_nothing() {
     println!("seed {seed}");
     let runtime = Runtime::new().expect("a runtime");
     let _entered = runtime.enter();
-    let channel = |port: usize| {
-        let endpoint = Endpoint::new(format!("http://{address}:{port}")).expect("an address");
-        endpoint.connect_timeout(Duration::from_secs(1)).connect_lazy()
-    };
+    let tls = client_credentials(variable("CERTS").as_ref()).client;
+    let channel = |port: usize| connect(&format!("{address}:{port}"), tls.clone());
     let channels = || (9001..9001 + REPLICAS).map(channel).collect::<Vec<_>>();
     let mut hosts = Hosts {
         containers: variable("CONTAINERS").split_whitespace().map(str::to_owned).collect(),
@@ -286,6 +310,7 @@ fn replicas_on_failing_hosts_lose_nothing() {
         runtime: runtime.handle().clone(),
     };
     hosts.wait_until_ready();
+    check_strangers_stay_out(&address);
 
     let (start, next_value) = (Instant::now(), Arc::default());
     let client = |number: u64| {
