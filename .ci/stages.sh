@@ -21,7 +21,7 @@ apt_install() {
 
 stage_tools() {
     for tool in zsh:zsh fish:fish dot:graphviz chromedriver:chromium-driver groff:groff-base ip:iproute2 nft:nftables \
-        go:golang-go protoc:protobuf-compiler protoc-gen-go:protoc-gen-go protoc-gen-go-grpc:protoc-gen-go-grpc; do
+        strace:strace go:golang-go protoc:protobuf-compiler protoc-gen-go:protoc-gen-go protoc-gen-go-grpc:protoc-gen-go-grpc; do
         command -v "${tool%:*}" > /dev/null || apt_install "${tool#*:}"
     done
     [ -d /usr/share/gocode/src/google.golang.org/grpc ] || apt_install golang-google-grpc-dev
@@ -89,7 +89,7 @@ stage_test() {
 
 stage_external() {
     PATH=$python/bin:$PATH
-    local ignored=(completions:: examples:: graphviz_shows python_replica:: terminal::external::)
+    local ignored=(completions:: defaults:: examples:: graphviz_shows python_replica:: terminal::external::)
     if unshare --net --mount ip link add hub type bridge 2> /dev/null; then
         ignored+=(network::)
     else

@@ -8,6 +8,7 @@ mod classes;
 mod cli;
 mod client;
 mod completions;
+mod defaults;
 mod deployment;
 mod durability;
 mod environment;

@@ -1,0 +1,26 @@
+//! Default settings lose no data, let nobody in, and agree with the tools around the program.
+
+mod access;
+mod data;
+mod outside;
+
+use std::process::Command;
+
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::{Process, program_path};
+
+impl ProcessCluster {
+    /// Starts a command in the folder of the configuration.
+    fn spawn(&self, line: &str) -> Process {
+        let mut command = Command::new(program_path());
+        Process::spawn(command.current_dir(self.folder.path()).args(line.split(' ')))
+    }
+
+    fn write_file(&self, name: &str, text: &str) {
+        std::fs::write(self.folder.path().join(name), text).unwrap();
+    }
+
+    fn read_file(&self, name: &str) -> String {
+        std::fs::read_to_string(self.folder.path().join(name)).unwrap()
+    }
+}
