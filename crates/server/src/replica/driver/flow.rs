@@ -54,8 +54,7 @@ impl Driver {
         if self.flow.waiting.is_empty() || !self.may_propose() {
             return false;
         }
-        // Several small batches keep the links and the disks busy at the same time.
-        while self.flow.unproposed < WINDOW_MIN
+        while self.flow.unproposed < RELEASED_BYTES
             && self.may_propose()
             && let Some(arrival) = self.flow.waiting.pop()
         {
@@ -171,3 +170,7 @@ impl Driver {
         ReplicaId::all(REPLICAS_MAX).filter(has_it).collect()
     }
 }
+
+/// The size of a batch of requests that have waited. Several fit into the smallest window, and keep the links and the
+/// disks busy at the same time. A single one would leave them idle until its commit, and a backlog could last for ever.
+const RELEASED_BYTES: u64 = WINDOW_MIN / 4;
