@@ -1,5 +1,6 @@
 //! Text that fits into columns.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use ratatui::style::Style;
@@ -8,6 +9,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
 
 use crate::glyphs;
+use epaxos_core::control::load::LoadGenerator;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::command::shown;
 use epaxos_protocol::id::InstanceId;
@@ -24,6 +26,19 @@ pub(crate) fn verb(operation: &Operation) -> &'static str {
         Operation::Transaction(_) => "txn",
         Operation::List(_) => "list",
         Operation::Sweep(_) => "sweep",
+    }
+}
+
+/// Shortens the prefix of a generated key to `~/`. In a narrow cell, it would make all such operations look alike.
+pub(crate) fn abridged(operation: &Operation) -> Cow<'_, Operation> {
+    let Some(rest) = LoadGenerator::strip_prefix(operation.key()) else {
+        return Cow::Borrowed(operation);
+    };
+    let key = format!("~/{rest}");
+    match operation {
+        Operation::Put(_, value) => Cow::Owned(Operation::Put(key.as_str().into(), value.clone())),
+        Operation::Get(_) => Cow::Owned(Operation::get(&key)),
+        _ => Cow::Borrowed(operation),
     }
 }
 
@@ -290,6 +305,14 @@ mod tests {
             )
         );
         assert_eq!(trace("R1 ← R0 PreAccept", 7), "R1 ← R…");
+    }
+
+    #[test]
+    fn only_a_generated_key_loses_its_prefix() {
+        let shown = |operation| abridged(&operation).to_string();
+        assert_eq!(shown(Operation::put("load-3fa9/hot", "7")), "put ~/hot 7");
+        assert_eq!(shown(Operation::get("load-3fa9/x")), "get ~/x");
+        assert_eq!(shown(Operation::put("load-test/x", "7")), "put load-test/x 7");
     }
 
     #[test]

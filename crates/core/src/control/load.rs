@@ -72,6 +72,12 @@ impl LoadGenerator {
         &self.prefix
     }
 
+    /// Returns what follows the prefix in a key of a [numbered](Self::numbered) generator.
+    pub fn strip_prefix(key: &str) -> Option<&str> {
+        let (number, rest) = key.strip_prefix(CLIENT)?.strip_prefix('-')?.split_once('/')?;
+        (number.len() == 4 && number.bytes().all(|digit| digit.is_ascii_hexdigit())).then_some(rest)
+    }
+
     fn with_name(name: Arc<str>) -> Self {
         Self {
             client: Client::Named(name),

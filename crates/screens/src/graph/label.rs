@@ -39,7 +39,10 @@ pub(crate) fn labels(
     let commands = known.payload.commands();
     let (command, key) = match namesake(&known.payload, beside) {
         Some(first) if first.is_sweep() => (first.to_string(), first.to_string()),
-        Some(first) => (brief(&first.operation), access(&first.operation)),
+        Some(first) => {
+            let operation = text::abridged(&first.operation);
+            (brief(&operation), access(&operation))
+        }
         None => (known.payload.to_string(), known.payload.to_string()),
     };
     let is_executed = known.phase == Phase::Executed;

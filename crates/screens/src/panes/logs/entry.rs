@@ -121,7 +121,7 @@ fn command(payload: &Payload, beside: Option<&Payload>, is_short: bool) -> [Stri
     let Some(command) = namesake(payload, beside) else {
         return [payload.to_string(), String::new()];
     };
-    let first = match &command.operation {
+    let first = match &*text::abridged(&command.operation) {
         _ if command.is_sweep() => command.to_string(),
         Operation::Put(key, value) => {
             let written = |bytes: &[u8]| match bytes.len() {
