@@ -90,14 +90,12 @@ fn the_monitor_asks_once_and_not_about_a_proposal() {
 
 #[test]
 fn one_key_does_not_pause_an_attached_cluster() {
-    for key in [" ", "n"] {
-        let mut user = attached_person();
-        type_at(&mut user, 1000, key);
-        assert!(user.text().contains(QUESTION) && !is_disturbed(&user), "{key}: {}", user.text());
-        user.wait(30_000);
-        type_at(&mut user, 1000, key);
-        assert!(!is_disturbed(&user), "the question has expired");
-        type_at(&mut user, 1000, key);
-        assert!(user.cluster.view().conditions.paused, "{key}: {}", user.text());
-    }
+    let mut user = attached_person();
+    type_at(&mut user, 1000, " ");
+    assert!(user.text().contains(QUESTION) && !is_disturbed(&user), "{}", user.text());
+    user.wait(30_000);
+    type_at(&mut user, 1000, " ");
+    assert!(!is_disturbed(&user), "the question has expired");
+    type_at(&mut user, 1000, " ");
+    assert!(user.cluster.view().conditions.paused, "{}", user.text());
 }

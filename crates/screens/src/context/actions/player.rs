@@ -6,7 +6,6 @@ use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
 use crate::shell::rates::RateChange;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::StepCount;
 
 impl Context {
     pub(crate) fn ahead(&self) -> Ahead {
@@ -72,9 +71,6 @@ impl Context {
             Ahead::RecordedSteps => self.skip_steps(1),
             Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
             Ahead::Time | Ahead::Deliveries => {
-                if !self.has_consent_to(&ScriptCommand::Step { count: StepCount::Some(1) }) {
-                    return;
-                }
                 if self.player().pauses_for_step() {
                     self.submit(ScriptCommand::Pause);
                 }
