@@ -202,8 +202,10 @@ fn check_data(archive: &Path) {
     assert_eq!(stores(&output(&folder, &["data", "data"])), stores(&expected));
     let migrated = output(&folder, &["data", "data", "--json"]).matches("\"version\":3").count();
     assert_eq!(migrated, expected.matches(" valid, ").count());
-    (0..3).for_each(|id| cluster.start_replica(id));
+    // Only a new cluster waits for all its members.
+    (0..2).for_each(|id| cluster.start_replica(id));
     cluster.answer(0, &["put", "after", "migration"]);
+    cluster.start_replica(2);
     assert!(cluster.answer(2, &["get", "after"]).contains("migration"));
 }
 
