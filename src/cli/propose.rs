@@ -1,30 +1,29 @@
 //! `epaxos-tui propose`: sends an operation to a running cluster.
 
 mod answer;
+mod list;
 mod session;
 mod watch;
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Read, Write};
+use std::num::NonZero;
 use std::os::unix::ffi::OsStrExt;
 
 use anyhow::Context;
 
 use self::answer::Form;
+use self::list::List;
 use self::session::Session;
 use crate::cli::arguments::propose::{OperationArguments, ProposeArguments, SwapArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::error::{UsageError, conflict};
-use crate::cli::output::print;
 use crate::cli::resources;
 use crate::files::streams;
 use epaxos_core::observe::count::size;
-use epaxos_protocol::command::{
-    Key, Listing, Operation, Outcome, PAGE_KEYS_MAX, Transaction, Value,
-};
+use epaxos_protocol::command::{Key, Listing, Operation, Transaction, Value};
 use epaxos_server::client::members::silence;
 use epaxos_server::client::{Survey, find_members};
-use epaxos_server::net::client::CallError;
 use epaxos_server::net::limits::VALUE_MAX;
 
 /// Sends an operation as often as the arguments say, and prints each answer.
@@ -60,7 +59,10 @@ pub(crate) fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
             if let (Operation::List(first), OperationArguments::List { limit, .. }) =
                 (&operation, &arguments.operation)
             {
-                list(&mut session, first, *limit, form).await?;
+                let limit = limit.map_or(usize::MAX, NonZero::get);
+                let credentials = credentials.as_ref();
+                let list = List { first, limit, form, credentials, timeout: arguments.timeout };
+                list.print(&mut session).await?;
             } else {
                 session.propose(operation.clone()).await?.report(form)?;
             }
@@ -70,29 +72,6 @@ pub(crate) fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
     // A name lookup may outlast the time limit.
     runtime.shutdown_background();
     result
-}
-
-/// Prints the keys from the page `first` on, each page as it arrives.
-async fn list(
-    session: &mut Session,
-    first: &Listing,
-    limit: Option<u64>,
-    form: Form,
-) -> anyhow::Result<()> {
-    let mut left = limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
-    let mut after = first.after.clone();
-    loop {
-        let listing = Listing { after, limit: left.min(PAGE_KEYS_MAX), ..first.clone() };
-        let Outcome::Listed(page) = session.propose(listing.into()).await?.outcome else {
-            return Err(CallError::InvalidAnswer.into());
-        };
-        print(&answer::page_text(&page, form))?;
-        left = left.saturating_sub(page.entries.len());
-        after = page.continues_after().cloned();
-        if after.is_none() || left == 0 {
-            return Ok(());
-        }
-    }
 }
 
 fn form(arguments: &ProposeArguments) -> Result<Form, UsageError> {
@@ -108,8 +87,13 @@ fn form(arguments: &ProposeArguments) -> Result<Form, UsageError> {
 /// Returns the operation that the arguments describe. For a list or a watch, it asks for the first page.
 fn operation(arguments: &OperationArguments) -> anyhow::Result<Operation> {
     Ok(match arguments {
-        OperationArguments::Put { key, value } => {
-            Operation::Put(key.into(), value.as_ref().map_or_else(read_input, |it| Ok(bytes(it)))?)
+        OperationArguments::Put { key, value: None } => Operation::Put(key.into(), read_input()?),
+        OperationArguments::Put { key, value: Some(value) } => {
+            // Elsewhere, this word means standard input. The parser does not tell whether -- came first.
+            let is_unclear = value == "-" && !std::env::args_os().any(|word| word == "--");
+            let advice = "to read standard input, omit the value; to store '-', write -- before it";
+            anyhow::ensure!(!is_unclear, UsageError(advice.to_owned()));
+            Operation::Put(key.into(), bytes(value))
         }
         OperationArguments::Get { key, .. } => Operation::get(key),
         OperationArguments::Del { key } => Operation::delete(key),
@@ -162,5 +146,8 @@ fn read_input() -> anyhow::Result<Value> {
         "standard input has more than {}, the limit of a value",
         size(VALUE_MAX as u64)
     );
+    // A variable of the shell may be unset, or the program before a pipe may have failed.
+    let advice = "the value is missing, and standard input is empty; write an empty value as \"\"";
+    anyhow::ensure!(!value.is_empty(), UsageError(advice.to_owned()));
     Ok(value.into())
 }

@@ -130,7 +130,7 @@ fn a_restored_store_survives_a_crash_within_its_process() {
     fs::write(cluster.file("script"), "crash R0\nrestart R0\nget x @R0\nsettle\n").unwrap();
     for _ in 0..2 {
         let run = cluster.asserted("run script --replicas 3 --data data --check");
-        run.success().stdout(contains("get x = last"));
+        run.code(3).stdout(contains("get x = last")).stderr(contains("no violation was found"));
     }
 }
 
@@ -212,7 +212,10 @@ fn an_interrupted_backup_leaves_no_file() {
     wait_for("a temporary file", || (count() == 2).then_some(()));
     assert!(!cluster.file("copy").exists());
     Command::new("kill").arg(child.id().to_string()).status().unwrap();
-    assert_eq!((child.wait().unwrap().code(), count()), (Some(143), 1));
+    assert_eq!(
+        (crate::support::processes::in_shell(child.wait().unwrap()), count()),
+        (Some(143), 1)
+    );
 }
 
 #[test]

@@ -69,7 +69,7 @@ fn a_named_request_takes_effect_once() {
 fn values_keep_their_bytes() {
     let cluster = ready();
     let large: Vec<u8> = (0..=255).cycle().take(1 << 20).collect();
-    for value in [&large[..], b"", b"\xEF\xBB\xBFline\r\n", b"\xFF\0\n"] {
+    for value in [&large[..], b"\xEF\xBB\xBFline\r\n", b"\xFF\0\n"] {
         let mut put = cluster.command("propose put x --at 2");
         let line = format!("wrote \"x\": {} bytes to R2\n", value.len());
         put.write_stdin(value).assert().success().stdout(line);
@@ -96,10 +96,19 @@ fn endless_input_is_refused() {
 #[test]
 fn a_value_may_begin_with_a_dash_but_an_option_is_no_value() {
     let cluster = ready();
-    for (words, value) in [("-5", "-5"), ("--word", "--word"), ("-- --json", "--json")] {
+    for (words, value) in [("-5", "-5"), ("-- -", "-"), ("-- --json", "--json"), ("", "")] {
         let put = cluster.client(&format!("--at 1 put x {words}")).success();
         put.stderr("").stdout(format!("wrote \"x\": \"{value}\" to R1\n"));
     }
+    for (words, advice) in
+        [("put x --jsno", "'--json'"), ("put x -", "-- "), ("put x -high", "-- ")]
+    {
+        let put = cluster.command(&format!("propose {words}")).write_stdin("piped").assert();
+        put.code(2).stderr(contains(advice));
+    }
+    cluster.client("put x kept").success();
+    cluster.client("put x").code(2).stderr(contains("write an empty value as \"\""));
+    cluster.client("get x --raw").stdout("kept");
     let put = cluster.command("propose put x --json").write_stdin("piped").assert().success();
     assert_eq!(objects(&put)[0]["key"], "x");
     assert_eq!(objects(&cluster.client("get x --json"))[0]["value"], "piped");
@@ -200,7 +209,7 @@ fn a_value_that_looks_like_the_help_is_written_or_refused() {
     for line in ["-h", "--help put k v", "put -h", "--at 1 txn --help", "cas --absent --help"] {
         cluster.client(line).success().stdout(contains("Usage:"));
     }
-    for line in ["cas --absent -- a -hX9", "txn -- put b -high", "put c -- -h", "put d -high"] {
+    for line in ["cas --absent -- a -hX9", "txn -- put b -high", "put c -- -h", "put -- d -high"] {
         cluster.client(line).success();
     }
     cluster.client("list").stdout("a\t-hX9\nb\t-high\nc\t-h\nd\t-high\n");

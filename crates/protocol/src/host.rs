@@ -46,7 +46,7 @@ use rustc_hash::FxHasher;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::command::StateMachine;
+use crate::command::{Page, RequestId, StateMachine};
 use crate::durable::Durable;
 use crate::epoch::{ChangeRequest, Epoch, Incarnation, Membership, Standing};
 use crate::event::Timer;
@@ -57,7 +57,9 @@ use crate::journal::{JournalEntry, LogProgress};
 use crate::membership::Participant;
 use crate::message::{Envelope, SnapshotContent};
 use crate::quorum::{Quorums, ReplicaSet};
-use crate::replica::{CopyOrder, DurableStore, Input, Options, Output, Replica, StoredState};
+use crate::replica::{
+    CopyOrder, DurableStore, Input, ListOrder, Options, Output, Replica, StoredState,
+};
 use crate::time::Time;
 use crate::validity::InvalidState;
 
@@ -200,6 +202,18 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     #[doc(hidden)]
     pub fn read_copy(&mut self) -> Option<SnapshotContent> {
         self.replica_mut()?.read_copy()
+    }
+
+    /// See `Replica::pin_list`. Has no effect while the replica is down.
+    pub(crate) fn pin_list(&mut self, order: ListOrder) {
+        if let State::Up(up) = &mut self.state {
+            up.replica.pin_list(order);
+        }
+    }
+
+    /// See `Replica::read_pinned_page`.
+    pub(crate) fn read_pinned_page(&mut self, moment: &RequestId) -> Option<Page> {
+        self.replica_mut()?.read_pinned_page(moment)
     }
 
     /// Sets whether the replica emits events from now on.

@@ -51,6 +51,7 @@ mod lagging;
 mod limits;
 mod load;
 mod options;
+mod pinned_list;
 mod pre_accept;
 mod recovery;
 mod requests;
@@ -75,6 +76,7 @@ pub use self::deviations::Deviation;
 pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;
 pub use self::options::{HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
+pub use self::pinned_list::ListOrder;
 pub use self::requests::{REMEMBERED_WRITES, record_growth_max};
 pub use self::stored_state::{JournalError, StoredState};
 
@@ -86,7 +88,7 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::message::Message;
 use crate::quorum::ReplicaSet;
-use crate::replica::copy::OpenOrder;
+use crate::replica::copy::OpenOrders;
 use crate::replica::state::{
     Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
 };
@@ -178,7 +180,7 @@ pub struct Replica<M> {
     unexecuted_bytes: u64,
     /// The changes that the host has not taken yet. `None` without [`Options::journaled`].
     unstored: Option<Box<Unstored>>,
-    copy: OpenOrder,
+    orders: OpenOrders,
 }
 
 impl<M: StateMachine> Replica<M> {

@@ -642,6 +642,30 @@ pub mod kv_client {
             req.extensions_mut().insert(GrpcMethod::new("epaxos.v1.Kv", "List"));
             self.inner.unary(req, path, codec).await
         }
+        /// Streams all pages from the requested one on, as they were at one moment. Writes go on meanwhile.
+        /// After UNAVAILABLE, discard the pages and call again: a replica serves 16 such calls, and ends one
+        /// whose client reads nothing for a minute, or if writes change 64 MiB of its unread keys and values.
+        pub async fn list_all(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::ListResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::net::codec::SmallBufferCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/epaxos.v1.Kv/ListAll");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("epaxos.v1.Kv", "ListAll"));
+            self.inner.server_streaming(req, path, codec).await
+        }
         /// Streams the keys with a prefix, and then the changes that this replica executes. The first state
         /// contains every write that was completed before the call. The changes of each key arrive in the
         /// agreed order; across keys, two replicas may report different orders. The stream ends only with an
@@ -723,6 +747,19 @@ pub mod kv_server {
             &self,
             request: tonic::Request<super::ListRequest>,
         ) -> std::result::Result<tonic::Response<super::ListResponse>, tonic::Status>;
+        /// Server streaming response type for the ListAll method.
+        type ListAllStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::ListResponse, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Streams all pages from the requested one on, as they were at one moment. Writes go on meanwhile.
+        /// After UNAVAILABLE, discard the pages and call again: a replica serves 16 such calls, and ends one
+        /// whose client reads nothing for a minute, or if writes change 64 MiB of its unread keys and values.
+        async fn list_all(
+            &self,
+            request: tonic::Request<super::ListRequest>,
+        ) -> std::result::Result<tonic::Response<Self::ListAllStream>, tonic::Status>;
         /// Server streaming response type for the Watch method.
         type WatchStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::WatchResponse, tonic::Status>,
@@ -1102,6 +1139,50 @@ pub mod kv_server {
                                 max_encoding_message_size,
                             );
                         let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/epaxos.v1.Kv/ListAll" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListAllSvc<T: Kv>(pub Arc<T>);
+                    impl<T: Kv> tonic::server::ServerStreamingService<super::ListRequest>
+                    for ListAllSvc<T> {
+                        type Response = super::ListResponse;
+                        type ResponseStream = T::ListAllStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Kv>::list_all(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListAllSvc(inner);
+                        let codec = crate::net::codec::SmallBufferCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.server_streaming(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)

@@ -1,6 +1,7 @@
 //! The arguments of `propose`.
 
 use std::ffi::OsString;
+use std::num::NonZero;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -53,8 +54,8 @@ pub(crate) enum OperationArguments {
     Put {
         /// Key
         key: String,
-        /// Value [default: the bytes of standard input]
-        #[arg(allow_hyphen_values = true)]
+        /// Value; write -- before one that looks like an option [default: the bytes of standard input]
+        #[arg(allow_negative_numbers = true)]
         value: Option<OsString>,
     },
     /// Read a key
@@ -80,7 +81,7 @@ pub(crate) enum OperationArguments {
         #[arg(required = true, allow_negative_numbers = true)]
         words: Vec<OsString>,
     },
-    /// Print the keys with a prefix and their values, in key order
+    /// Print the keys with a prefix and their values, in key order and at one moment
     List {
         /// Beginning of the keys [default: all keys]
         prefix: Option<String>,
@@ -88,8 +89,8 @@ pub(crate) enum OperationArguments {
         #[arg(long, value_name = "KEY")]
         after: Option<String>,
         /// Print at most N keys
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-        limit: Option<u64>,
+        #[arg(long, value_name = "N")]
+        limit: Option<NonZero<usize>>,
     },
     /// Print the keys with a prefix, and then each change, until Ctrl-C
     Watch {

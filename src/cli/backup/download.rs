@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::bail;
 use futures::TryStreamExt;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use crate::cli::arguments::backup::BackupArguments;
 use crate::cli::backup::progress::Progress;
@@ -17,7 +17,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_server::client::find_members;
 use epaxos_server::net::backup::take_backup;
 use epaxos_server::net::backup_file::{BackupHeader, BackupReader};
-use epaxos_server::net::client::CallError;
+use epaxos_server::net::client::{CallError, in_time};
 use epaxos_server::security::credentials::Credentials;
 
 /// Where a backup goes.
@@ -127,9 +127,10 @@ impl Download<'_> {
             file.set_len(0).and_then(|()| file.rewind())?;
         }
         progress.begin(format!("asking {id}"), 1);
-        let mut chunks = self.in_time(take_backup(address, id, self.credentials.as_ref())).await?;
+        let mut chunks =
+            in_time(self.limit, take_backup(address, id, self.credentials.as_ref())).await?;
         let mut left = None;
-        while let Some((chunk, remaining)) = self.in_time(chunks.try_next()).await? {
+        while let Some((chunk, remaining)) = in_time(self.limit, chunks.try_next()).await? {
             if header.is_none() {
                 *header = Some(BackupReader::open(&chunk[..])?.header());
             }
@@ -141,16 +142,6 @@ impl Download<'_> {
         }
         let early = || CallError::Unreachable("the backup has ended early".to_owned());
         Ok(header.filter(|_| left == Some(0)).ok_or_else(early)?)
-    }
-
-    async fn in_time<T>(
-        &self,
-        call: impl Future<Output = Result<T, CallError>>,
-    ) -> Result<T, CallError> {
-        timeout(self.limit, call).await.unwrap_or_else(|_| {
-            let limit = humantime::format_duration(self.limit);
-            Err(CallError::Unreachable(format!("no answer within {limit}")))
-        })
     }
 }
 

@@ -1,16 +1,17 @@
 //! The answers of `propose`, as text, as JSON and as an exit status.
 
-use anyhow::{anyhow, bail};
+use anyhow::{anyhow, bail, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value as Json, json};
 
 use crate::cli::error::ComparisonFailed;
 use crate::cli::output::{print, print_bytes};
-use epaxos_core::observe::count::counted;
+use epaxos_core::observe::count::{counted, size};
 use epaxos_protocol::command::shown::quoted;
 use epaxos_protocol::command::{
-    Command, Operation, Outcome, Page, Transaction, TransactionResult, Value, text,
+    ANSWER_BYTES_MAX, Command, Operation, Outcome, Page, Transaction, TransactionResult, Value,
+    text,
 };
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::net::client::CallError;
@@ -40,7 +41,7 @@ pub(crate) struct Answer {
 
 impl Answer {
     /// Prints the answer. Fails if the key of a get has no value, a comparison fails, or the outcome
-    /// is unknown.
+    /// is unknown or incomplete.
     pub(crate) fn report(&self, form: Form) -> anyhow::Result<()> {
         let (id, key) = (self.replica, self.command.operation.key().as_str());
         let name = quoted(key);
@@ -69,7 +70,8 @@ impl Answer {
             }
             (Operation::Transaction(transaction), Outcome::Transacted(result)) => {
                 let (lines, verdict) = transaction_text(id, transaction, result);
-                (lines, transaction_json(result), verdict.map_err(Into::into))
+                let verdict = check_complete(result).and(verdict.map_err(Into::into));
+                (lines, transaction_json(result), verdict)
             }
             _ => return Err(CallError::InvalidAnswer.into()),
         };
@@ -79,6 +81,21 @@ impl Answer {
         // A closed pipe must not hide a failed comparison.
         verdict.and(printed.map_err(Into::into))
     }
+}
+
+/// Fails if an answer lacks a value that the transaction has read.
+fn check_complete(result: &TransactionResult) -> anyhow::Result<()> {
+    let omitted = result.reads.iter().filter(|(_, read)| *read == Outcome::Unknown);
+    let keys: Vec<_> = omitted.map(|(key, _)| quoted(key.as_bytes())).collect();
+    let branch = if result.succeeded { "then" } else { "else" };
+    ensure!(
+        keys.is_empty(),
+        "the transaction has executed its branch '{branch}', but the answer lacks the value of {}; \
+         an answer holds {} of values, and one to a retry only small ones",
+        keys.join(", "),
+        size(ANSWER_BYTES_MAX as u64)
+    );
+    Ok(())
 }
 
 /// Returns the lines for the result of a transaction, and whether it has succeeded.

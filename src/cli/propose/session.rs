@@ -51,6 +51,11 @@ impl Session {
         Ok(Self { client, recipient, replica, request, is_new })
     }
 
+    /// Returns the address of a replica that has answered.
+    pub(super) fn endpoint(&self, replica: ReplicaId) -> String {
+        self.client.endpoints().swap_remove(replica.index())
+    }
+
     /// Proposes an operation under the next number.
     pub(crate) async fn propose(&mut self, operation: Operation) -> Result<Answer, ClientError> {
         let mut command = Command { request: self.request.clone(), operation };

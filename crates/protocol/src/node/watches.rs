@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::command::{Page, RequestId};
 use crate::kv::ChangeLog;
 use crate::message::SnapshotContent;
 use crate::node::watch_queue::{
@@ -9,7 +10,7 @@ use crate::node::watch_queue::{
     Watches,
 };
 use crate::node::{MessageGate, Node, Requester};
-use crate::replica::CopyOrder;
+use crate::replica::{CopyOrder, ListOrder};
 use crate::time::Time;
 
 /// Watches. They change no step of the replica.
@@ -38,6 +39,16 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Returns the next part of the ordered copy.
     pub fn read_copy(&mut self) -> Option<SnapshotContent> {
         self.stepper.host.read_copy()
+    }
+
+    /// Orders a pinned list. Request the list of its moment afterwards.
+    pub fn pin_list(&mut self, order: ListOrder) {
+        self.stepper.host.pin_list(order);
+    }
+
+    /// Returns the next page of a pinned list. Call this only after the answer to its list, which waits for the disk.
+    pub fn read_pinned_page(&mut self, moment: &RequestId) -> Option<Page> {
+        self.stepper.host.read_pinned_page(moment)
     }
 
     /// Forgets a watch, also one that the node has ended.

@@ -140,6 +140,7 @@ impl<M: StateMachine> Replica<M> {
 
             self.preserve_snapshot(payload.commands());
             self.preserve_copy(payload.commands());
+            self.preserve_lists(payload.commands());
             self.store.machine.prefetch(&payload.batch_keys());
             let apply = |command: &Command| {
                 let latency = self.store.requests.age(command, now);

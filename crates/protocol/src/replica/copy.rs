@@ -11,6 +11,7 @@ use crate::image::DraftImage;
 use crate::message::SnapshotContent;
 use crate::replica::Replica;
 use crate::replica::draft::Parts;
+use crate::replica::pinned_list::PinnedList;
 
 /// The size of a copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,25 +47,28 @@ struct OrderedCopy {
     parts: Vec<SnapshotContent>,
 }
 
-/// The open order. It is no part of the state: a clone of the replica has none, and equals the original.
+/// The open orders. They are no part of the state: a clone of the replica has none, and equals the original.
 #[derive(Debug, Default)]
-pub(super) struct OpenOrder(Option<Box<OrderedCopy>>);
+pub(super) struct OpenOrders {
+    copy: Option<Box<OrderedCopy>>,
+    pub lists: Vec<PinnedList>,
+}
 
-impl Clone for OpenOrder {
+impl Clone for OpenOrders {
     fn clone(&self) -> Self {
-        Self(None)
+        Self::default()
     }
 }
 
-impl PartialEq for OpenOrder {
+impl PartialEq for OpenOrders {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for OpenOrder {}
+impl Eq for OpenOrders {}
 
-impl Hash for OpenOrder {
+impl Hash for OpenOrders {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
@@ -72,23 +76,25 @@ impl<M: StateMachine> Replica<M> {
     /// Orders a copy of the store, in place of an earlier order. A restart or a snapshot drops the order.
     pub(crate) fn order_copy(&mut self, order: CopyOrder) {
         let parts = vec![SnapshotContent::default()];
-        self.copy.0 = Some(Box::new(OrderedCopy { order, draft: None, parts }));
+        self.orders.copy = Some(Box::new(OrderedCopy { order, draft: None, parts }));
     }
 
     /// Returns the next part of the ordered copy. `None` before its list, and after its last part.
     pub(crate) fn read_copy(&mut self) -> Option<SnapshotContent> {
-        let OrderedCopy { draft, parts, .. } = self.copy.0.as_deref_mut()?;
+        let OrderedCopy { draft, parts, .. } = self.orders.copy.as_deref_mut()?;
         draft.as_mut()?.fill(Parts { list: parts, limit: PART_BYTES, wanted: 2 }, &self.store);
         let part = parts.remove(0);
-        self.copy.0.take_if(|it| it.parts.is_empty());
+        self.orders.copy.take_if(|it| it.parts.is_empty());
         Some(part)
     }
 
     /// Begins the ordered copy at its list, and keeps the effects of commands out of it. Call this before their execution.
     pub(super) fn preserve_copy(&mut self, commands: &[Command]) {
-        let Some(OrderedCopy { order, draft, parts }) = self.copy.0.as_deref_mut() else { return };
+        let Some(OrderedCopy { order, draft, parts }) = self.orders.copy.as_deref_mut() else {
+            return;
+        };
         let Some(size) = order.size.upgrade() else {
-            self.copy.0 = None;
+            self.orders.copy = None;
             return;
         };
         if draft.is_none() && commands.iter().any(|it| it.request == order.list) {

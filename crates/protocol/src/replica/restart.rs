@@ -6,7 +6,7 @@ use crate::execution::Execution;
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Phase;
 use crate::quorum::{PreAcceptTally, ReplicaSet};
-use crate::replica::copy::OpenOrder;
+use crate::replica::copy::OpenOrders;
 use crate::replica::requests::Requests;
 use crate::replica::state::{
     Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Stage, Truncation,
@@ -104,7 +104,7 @@ impl<M: StateMachine> Replica<M> {
             snapshots: Snapshots::default(),
             unexecuted_bytes: 0,
             unstored,
-            copy: OpenOrder::default(),
+            orders: OpenOrders::default(),
         }
     }
 

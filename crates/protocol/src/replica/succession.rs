@@ -32,7 +32,7 @@ impl<M: StateMachine> Replica<M> {
     ) -> (Vec<Commit>, Vec<Vec<Command>>) {
         let mut old = std::mem::replace(self, self.learner(now, epoch));
         std::mem::swap(&mut self.store, &mut old.store);
-        std::mem::swap(&mut self.copy, &mut old.copy);
+        std::mem::swap(&mut self.orders, &mut old.orders);
         self.store.begin_epoch(&epoch.base(), self.rules);
         (self.durable.truncated, self.durable.fence) = (epoch.base(), epoch.base());
         self.restore_log(true);

@@ -315,6 +315,17 @@ pub(super) async fn send<T, F: Future<Output = Result<T, Status>>>(
     answer
 }
 
+/// Waits at most `limit` for a call, or for the next response of a stream.
+pub async fn in_time<T>(
+    limit: Duration,
+    call: impl Future<Output = Result<T, CallError>>,
+) -> Result<T, CallError> {
+    tokio::time::timeout(limit, call).await.unwrap_or_else(|_| {
+        let limit = humantime::format_duration(limit);
+        Err(CallError::Unreachable(format!("no answer within {limit}")))
+    })
+}
+
 /// Returns whether the causes of an error include one of type `T`.
 fn has_cause<T: Error + 'static>(error: &dyn Error) -> bool {
     causes(error).any(<dyn Error>::is::<T>)

@@ -32,6 +32,7 @@ mod invalid_message;
 mod limited_list;
 pub mod limits;
 pub(crate) mod link;
+pub mod list_all;
 pub mod listen;
 pub mod liveness;
 pub mod members;

@@ -26,10 +26,11 @@ use crate::net::wire::status_response::Trouble;
 use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
 use crate::world;
+use epaxos_protocol::command::{Page, RequestId};
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::SnapshotContent;
-use epaxos_protocol::replica::CopyOrder;
+use epaxos_protocol::replica::{CopyOrder, ListOrder};
 
 /// The introduction of a monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +70,12 @@ pub(crate) trait MonitorHost: fmt::Debug + Send + Sync {
 
     /// Returns the next part of the ordered copy, unless the replica has dropped it.
     fn read_copy(&self) -> BoxFuture<'_, Option<SnapshotContent>>;
+
+    /// Passes an order to the replica, for `Kv.ListAll`.
+    fn pin_list(&self, order: ListOrder) -> BoxFuture<'_, ()>;
+
+    /// Returns the next page of a pinned list, unless the replica has dropped it.
+    fn read_pinned_page(&self, moment: RequestId) -> BoxFuture<'_, Option<Page>>;
 
     /// Serves a monitor until it leaves.
     fn serve(&self, hello: MonitorHello, stream: MonitorStream) -> BoxFuture<'static, ()>;

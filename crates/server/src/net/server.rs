@@ -7,6 +7,7 @@ mod chunk;
 mod connections;
 mod kv;
 mod members;
+mod moment;
 mod responder;
 mod watch;
 

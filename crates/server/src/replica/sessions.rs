@@ -25,11 +25,12 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_core::observe::encoding::decode;
 use epaxos_protocol::command::shown;
+use epaxos_protocol::command::{Page, RequestId};
 use epaxos_protocol::epoch::{ChangeRequest, Membership};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::message::SnapshotContent;
-use epaxos_protocol::replica::CopyOrder;
+use epaxos_protocol::replica::{CopyOrder, ListOrder};
 
 /// Serves the monitors of one replica.
 #[derive(Clone)]
@@ -63,6 +64,18 @@ impl MonitorHost for MonitorSessions {
             let (sender, mut part) = mpsc::unbounded_channel();
             self.replica.control(ControlOperation::ReadCopy(sender)).await.ok()?;
             part.try_recv().ok()?
+        })
+    }
+
+    fn pin_list(&self, order: ListOrder) -> BoxFuture<'_, ()> {
+        Box::pin(async { drop(self.replica.control(ControlOperation::PinList(order)).await) })
+    }
+
+    fn read_pinned_page(&self, moment: RequestId) -> BoxFuture<'_, Option<Page>> {
+        Box::pin(async {
+            let (sender, mut page) = mpsc::unbounded_channel();
+            self.replica.control(ControlOperation::ReadPinnedPage(moment, sender)).await.ok()?;
+            page.try_recv().ok()?
         })
     }
 

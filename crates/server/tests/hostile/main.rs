@@ -29,7 +29,7 @@ use crate::support::wire::replica_client::ReplicaClient;
 
 const DISPATCH: &str = "/epaxos.v1.Replica/Dispatch";
 
-const METHODS: [&str; 10] = [
+const METHODS: [&str; 11] = [
     "/epaxos.v1.Kv/Put",
     "/epaxos.v1.Kv/Get",
     "/epaxos.v1.Kv/Delete",
@@ -40,6 +40,7 @@ const METHODS: [&str; 10] = [
     "/epaxos.v1.Kv/CompareAndSwap",
     "/epaxos.v1.Kv/Txn",
     "/epaxos.v1.Kv/List",
+    "/epaxos.v1.Kv/ListAll",
 ];
 
 /// A slot that no real instance uses. Changing one of its bytes never results in a small number.

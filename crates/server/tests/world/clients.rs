@@ -7,7 +7,7 @@ use std::time::Duration;
 use epaxos_core::check::client_history::{ClientCall, ClientHistory};
 use epaxos_core::check::linearization::{Call, OrderVerdict};
 use epaxos_protocol::command::{
-    Command, Key, Listing, Operation, Outcome, RequestId, Transaction, Value,
+    Command, Key, Listing, Operation, Outcome, Page, RequestId, Transaction, Value,
 };
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::node::WatchUpdate;
@@ -15,6 +15,7 @@ use epaxos_server::net::client::{CallError, Connection, WatchConnection};
 use epaxos_server::net::diagnostics::diagnose;
 use epaxos_server::net::health::Health;
 use epaxos_server::net::limits::{BATCH_BYTES_MAX, BATCH_MAX};
+use epaxos_server::net::list_all::list_all;
 use epaxos_server::{ClientError, ClusterClient};
 use fastrand::Rng;
 use futures::StreamExt;
@@ -167,7 +168,16 @@ impl Worker {
         loop {
             let (command, place) =
                 self.history.ask(&self.name, |value| self.choose(value, seen.clone(), &mut rng));
+            let mut paged = None;
+            if matches!(command.operation, Operation::List(_)) && place.is_multiple_of(2) {
+                let endpoints = client.endpoints();
+                let list = list_in_pages(&endpoints[place % endpoints.len()]);
+                paged = timeout(Duration::from_secs(1), list).await.ok().flatten();
+            }
             let outcome = loop {
+                if let Some(outcome) = paged {
+                    break outcome;
+                }
                 match client.propose(self.at, &command).await {
                     Ok((_, outcome)) => break outcome,
                     Err(ClientError::NoReplica(_) | ClientError::NoMember(_)) => client = connect(),
@@ -191,6 +201,20 @@ impl Worker {
                 Transaction::swap(key.as_str().into(), seen, Some(value.as_bytes().into())).into()
             }
             _ => Listing::of(PREFIX).into(),
+        }
+    }
+}
+
+/// Lists the keys of the history with one on each page. Together, the pages must look like a single list.
+async fn list_in_pages(endpoint: &str) -> Option<Outcome> {
+    let mut pages =
+        list_all(endpoint, &Listing { limit: 1, ..Listing::of(PREFIX) }, None).await.ok()?;
+    let mut whole = Page::default();
+    loop {
+        let page = pages.next().await?.ok()?;
+        whole.entries.extend(page.entries);
+        if !page.has_more {
+            return Some(Outcome::Listed(whole.into()));
         }
     }
 }

@@ -25,7 +25,7 @@ use crate::network::{Host, Network};
 /// Clones are the same process.
 #[derive(Clone)]
 pub struct Process {
-    host: Host,
+    pub host: Host,
     network: Network,
     disk: FaultyDisk,
     state: Arc<Mutex<State>>,

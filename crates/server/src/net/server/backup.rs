@@ -1,23 +1,20 @@
 //! The Backup service. It takes one part of the store at a time from the replica, as fast as its caller reads.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use futures::StreamExt;
 use futures::stream::{self, BoxStream};
-use tokio::sync::{Semaphore, mpsc};
+use futures::{Stream, StreamExt};
+use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 use tracing::info;
 
 use crate::net::backup_file::{BackupHeader, BackupItem, BackupWriter};
-use crate::net::batching::Batching;
-use crate::net::convert::ClientRequest;
 use crate::net::monitor::MonitorHost;
+use crate::net::server::moment::{new_moment, while_read};
 use crate::net::server::{Service, admitted_call};
 use crate::net::wire::backup_server::{Backup, BackupServer};
 use crate::net::wire::{TakeRequest, TakeResponse};
-use crate::world;
-use epaxos_protocol::command::{Listing, Operation, RequestId};
+use epaxos_protocol::command::Listing;
 use epaxos_protocol::replica::{CopyOrder, CopySize};
 
 /// The Backup service of one replica.
@@ -46,53 +43,38 @@ impl<C: Send + 'static> Backup for BackupService<C> {
         let host = host.ok_or_else(|| Status::unimplemented("this replica takes no backups"))?;
         let turn = self.turn.clone().try_acquire_owned();
         let turn = turn.map_err(|_| Status::unavailable(format!("{me} already sends a backup")))?;
-        let number = world::random().map_err(|error| Status::unavailable(error.to_string()))?;
-        let id = RequestId::named(&format!("backup-{number:x}"), 1);
-        let (order, size) = CopyOrder::at(id.clone());
+        let moment = new_moment()?;
+        let (order, size) = CopyOrder::at(moment.clone());
         host.order_copy(order).await;
-        let operation = Operation::List(Listing { limit: 1, ..Listing::of("") }.into());
-        let list = ClientRequest { id: Some(id), operation };
-        service.propose_one(&admitted_call(&request), Ok(list), Batching::Refused).await?;
+        service.reach_moment(&admitted_call(&request), moment, Listing::of("")).await?;
         let CopySize { keys, records } = *size.get().ok_or_else(replaced)?;
-        let header = BackupHeader::new(keys, records)?;
+        let chunks = chunks(BackupHeader::new(keys, records)?, host)?;
 
         info!("{me} sends a backup");
-        let (responses, mut stream) = mpsc::channel(1);
-        world::spawn(async move {
-            let sent = send(header, &*host, &responses).await;
-            drop((size, turn));
-            if let Err(status) = sent {
-                responses.send(Err(status)).await.ok();
-            }
-        });
-        Ok(Response::new(stream::poll_fn(move |context| stream.poll_recv(context)).boxed()))
+        // The order and the turn last as long as the stream.
+        let held = (size, turn);
+        Ok(Response::new(while_read(chunks.inspect(move |_| _ = &held))))
     }
 }
 
-/// Sends the ordered copy, unless the caller stops reading.
-async fn send(
+/// Returns the ordered copy as the bytes of a backup file.
+fn chunks(
     header: BackupHeader,
-    host: &dyn MonitorHost,
-    responses: &mpsc::Sender<Result<TakeResponse, Status>>,
-) -> Result<(), Status> {
-    let (mut writer, mut remaining) = (BackupWriter::begin(Vec::new(), header)?, header.items());
-    loop {
+    host: Arc<dyn MonitorHost>,
+) -> Result<impl Stream<Item = Result<TakeResponse, Status>>, Status> {
+    let start = (BackupWriter::begin(Vec::new(), header)?, header.items(), host);
+    Ok(stream::try_unfold(Some(start), |state| async move {
+        let Some((mut writer, mut remaining, host)) = state else { return Ok(None) };
         let part = host.read_copy().await.ok_or_else(replaced)?;
         for item in BackupItem::all(part.values, part.writes) {
             writer.add(item)?;
             remaining -= 1;
         }
         let response = TakeResponse { chunk: std::mem::take(&mut writer.target), remaining };
-        let sent = responses.send_timeout(Ok(response), READ_TIMEOUT).await;
-        sent.map_err(|_| Status::unavailable("the caller has stopped reading"))?;
-        if remaining == 0 {
-            return Ok(());
-        }
-    }
+        Ok(Some((response, (remaining > 0).then_some((writer, remaining, host)))))
+    }))
 }
 
 fn replaced() -> Status {
     Status::unavailable("the replica has stopped, or has replaced its store meanwhile")
 }
-
-const READ_TIMEOUT: Duration = Duration::from_mins(1);

@@ -1,8 +1,12 @@
 //! The service `Kv`, for clients of the store.
 
+use std::sync::Arc;
+
+use futures::stream::{self, BoxStream};
 use tonic::{Code, Request, Response, Status};
 
 use super::Incoming;
+use super::moment::{new_moment, while_read};
 use super::responder::Charged;
 use super::watch::{PendingWatch, WatchReceiver, WatchResponses};
 use super::{Service, admitted_call};
@@ -11,7 +15,10 @@ use crate::net::bounds::calls::AdmittedCall;
 use crate::net::convert::{ClientRequest, InvalidMessage};
 use crate::net::wire::kv_server::Kv;
 use crate::net::{heartbeat, next_number, wire};
-use epaxos_protocol::command::{Key, Listing, Operation, Outcome, Transaction, Value, shown};
+use epaxos_protocol::command::{
+    Key, Listing, Operation, Outcome, Page, RequestId, Transaction, Value, shown,
+};
+use epaxos_protocol::replica::ListOrder;
 use tokio::sync::oneshot;
 
 impl<C: Send + 'static> Service<C> {
@@ -102,9 +109,30 @@ impl<C: Send + 'static> Kv for Service<C> {
         else {
             return Err(Status::unknown("the replica has answered a list without a page"));
         };
-        let next_after = page.continues_after().map(ToString::to_string).unwrap_or_default();
-        let entries = wire::Page::from(&*page).entries;
-        Ok(Response::new(wire::ListResponse { entries, next_after }))
+        Ok(Response::new(list_response(&page)))
+    }
+
+    type ListAllStream = BoxStream<'static, Result<wire::ListResponse, Status>>;
+
+    async fn list_all(
+        &self,
+        request: Request<wire::ListRequest>,
+    ) -> Result<Response<Self::ListAllStream>, Status> {
+        let call = admitted_call(&request);
+        let wire::ListRequest { prefix, after, limit } = request.into_inner();
+        let listing = Listing::from(wire::List { prefix, after, limit });
+        let host = self.monitors.clone();
+        let host = host.ok_or_else(|| Status::unimplemented("this replica pins no lists"))?;
+        let moment = Arc::new(new_moment()?);
+        host.pin_list(ListOrder::at(&moment, listing.clone())).await;
+        self.reach_moment(&call, RequestId::clone(&moment), listing).await?;
+        let pages = stream::try_unfold(Some((host, moment)), |state| async move {
+            let Some((host, moment)) = state else { return Ok(None) };
+            let page = host.read_pinned_page(RequestId::clone(&moment)).await;
+            let page = page.ok_or_else(|| Status::unavailable(LIST_DROPPED))?;
+            Ok(Some((list_response(&page), page.has_more.then_some((host, moment)))))
+        });
+        Ok(Response::new(while_read(pages)))
     }
 
     type WatchStream = WatchResponses;
@@ -154,6 +182,14 @@ impl<C: Send + 'static> Service<C> {
         }
     }
 }
+
+fn list_response(page: &Page) -> wire::ListResponse {
+    let next_after = page.continues_after().map(ToString::to_string).unwrap_or_default();
+    wire::ListResponse { entries: wire::Page::from(page).entries, next_after }
+}
+
+const LIST_DROPPED: &str =
+    "the replica has stopped, has replaced its store, or has no room for this list";
 
 /// Returns the key that an operation may write, unless it may write several.
 fn only_written_key(operation: &Operation) -> Option<&Key> {

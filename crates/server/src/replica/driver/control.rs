@@ -28,6 +28,10 @@ impl Driver {
             }
             ControlOperation::OrderCopy(order) => self.node.order_copy(order),
             ControlOperation::ReadCopy(sender) => drop(sender.send(self.node.read_copy())),
+            ControlOperation::PinList(order) => self.node.pin_list(order),
+            ControlOperation::ReadPinnedPage(moment, sender) => {
+                sender.send(self.node.read_pinned_page(&moment)).ok();
+            }
             ControlOperation::Subscribe(subscriber, resumes, causes) => {
                 causes.send(self.last_arrived.values().copied().collect()).ok();
                 if let Some(behind) = self.subscribers.add(subscriber, resumes) {

@@ -15,11 +15,12 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::Step;
 use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::command::{Page, RequestId};
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::id::MessageId;
 use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::replica::CopyOrder;
+use epaxos_protocol::replica::{CopyOrder, ListOrder};
 use epaxos_protocol::time::Time;
 
 /// A control operation on a replica, from a user or a script.
@@ -49,6 +50,10 @@ pub enum ControlOperation {
     OrderCopy(CopyOrder),
     /// Send the next part of that copy, if there is one.
     ReadCopy(mpsc::UnboundedSender<Option<SnapshotContent>>),
+    /// Pin the keys of a listing during a later list.
+    PinList(ListOrder),
+    /// Send the next page of the list with this moment, if there is one.
+    ReadPinnedPage(RequestId, mpsc::UnboundedSender<Option<Page>>),
     /// Send the statistics.
     Stats(mpsc::UnboundedSender<ReplicaStats>),
     /// Send the state for health checks and metrics.
