@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::RemoteHandle;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use crate::client::failover::{PATIENCE, is_complete, propose_at_any};
 use crate::client::survey::{LOOKUP_TIMEOUT, Survey};
@@ -202,8 +202,8 @@ async fn attempt(
 async fn better(answer: Answer, other: impl Future<Output = Answer>, command: &Command) -> Answer {
     match answer {
         Ok((_, ref first)) if is_complete(&first.outcome) => answer,
-        Ok(_) => match timeout(PATIENCE, other).await {
-            Ok(Ok(other)) if is_complete(&other.1.outcome) => Ok(other),
+        Ok(_) => match other.await {
+            Ok(other) if is_complete(&other.1.outcome) => Ok(other),
             _ => answer,
         },
         Err(ClientError::Unsure(_)) => answer,

@@ -1,7 +1,7 @@
 //! A request that moves to other replicas until one answers.
 //!
 //! A client cannot tell a frozen replica from a slow one. It therefore leaves each call open, and
-//! takes the first answer. All calls have the same request name, so a write takes effect at most once.
+//! takes the first complete answer. All calls have the same request name, so a write takes effect at most once.
 
 use std::time::Duration;
 
@@ -46,8 +46,9 @@ pub async fn propose_at_any(
                 attempts.close(index, result);
                 let now = Instant::now();
                 next_call = if attempts.has_untried() { now } else { now + RETRY };
-                if attempts.is_settled() {
-                    // An open call may still bring a better answer.
+                // After an incomplete answer, the open calls keep all their time: only the call that was
+                // executed first gets the values that a transaction has read.
+                if attempts.answer.is_none() && attempts.rejection().is_some() {
                     end = end.min(now + patience);
                 }
             }

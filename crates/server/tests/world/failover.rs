@@ -2,18 +2,20 @@
 
 use std::time::Duration;
 
+use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::{Message, MessageKind, Recover};
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::node::NodeRules;
-use epaxos_server::ClusterOptions;
 use epaxos_server::net::limits::{BATCH_BYTES_MAX, BATCH_MAX};
+use epaxos_server::{ClusterClient, ClusterOptions};
 use tokio::time::{sleep, timeout};
 
 use crate::clients::{Contents, connect, large_batch};
 use crate::cluster::default_options;
 use crate::log;
+use crate::network::address;
 use crate::scene::{millis, play, within};
 use crate::verdict::backup;
 
@@ -57,6 +59,25 @@ fn a_replica_that_starts_late_catches_up_without_a_client() {
             assert_eq!(log::count(2, "R2 has installed a snapshot with 6 keys"), snapshots);
         });
     }
+}
+
+#[test]
+fn a_client_waits_for_the_late_answer_that_has_what_its_transaction_has_read() {
+    play(default_options(3), async |scene| {
+        let job = "j".repeat(2000);
+        scene.put(0, "job", &job).await;
+        scene.network.change(0, scene.client.host, |route| route.delay = millis(1500));
+        let operation = Operation::from_words(&["txn", "get", "job", "and", "del", "job"]).unwrap();
+        let take = Command { request: RequestId::named("ann", 1), operation };
+        let call = scene.client.run(async move {
+            let endpoints = [0, 1, 2].map(address);
+            let mut client = ClusterClient::connect(&endpoints, None, millis(10_000)).unwrap();
+            client.propose(None, &take).await.unwrap()
+        });
+        let (replica, Outcome::Transacted(result)) = call.await else { panic!("no result") };
+        assert_eq!(replica, ReplicaId(0));
+        assert_eq!(result.reads[0].1, Outcome::Found(job.as_bytes().into()));
+    });
 }
 
 #[test]
