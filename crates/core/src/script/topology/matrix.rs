@@ -3,6 +3,9 @@
 use std::time::Duration;
 
 use super::builder::{Builder, time};
+use crate::observe::count::counted;
+use crate::observe::links::LinkId;
+use crate::script::words::time_word;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// Adds the times of a table. The sites have the order of the columns.
@@ -14,23 +17,32 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     // A decimal comma is never more frequent than the separator beside it.
     let count =
         |sign: &u8| lines.iter().flat_map(|(_, it)| it.bytes()).filter(|it| it == sign).count();
-    let separator = b",;\t".iter().copied().max_by_key(count).filter(|sign| count(sign) > 0);
+    let separator = b",;\t|".iter().copied().max_by_key(count).filter(|sign| count(sign) > 0);
     let rows = lines.iter().map(|(number, line)| (*number, cells(line, separator)));
-    // A title, or a note below the table, has only one cell.
-    let rows: Vec<_> = rows.filter(|(_, cells)| cells.len() > 1).collect();
+    // A title, a note below the table, or the empty row of a triangle has only one cell.
+    let (rows, single): (Vec<_>, Vec<_>) =
+        rows.filter(|(_, cells)| !is_rule(cells)).partition(|(_, cells)| cells.len() > 1);
+    if let Some(pairs) = as_pairs(&rows) {
+        return pairs.iter().try_for_each(|(number, cells)| {
+            add_cell(builder, &name(&cells[0]), &name(&cells[1]), &cells[2])
+                .map_err(|reason| format!("line {number}: {reason}"))
+        });
+    }
     let Some(((first, heading), rows)) = rows.split_first() else {
         return Err("expected pairs of sites, such as VA-CA=64ms, or a table of times".to_owned());
     };
+    let mut below = rows.iter().chain(single.iter().filter(|(number, _)| number > first));
     let has_corner =
-        rows.iter().all(|(_, cells)| !name(&cells[0]).eq_ignore_ascii_case(&name(&heading[0])));
+        below.all(|(_, cells)| !name(&cells[0]).eq_ignore_ascii_case(&name(&heading[0])));
     let sites: Vec<_> = heading[usize::from(has_corner)..].iter().map(|cell| name(cell)).collect();
-    let (sites, rows) = without_remarks(&sites, rows);
+    let (sites, mut rows) = without_remarks(&sites, rows);
     for (index, site) in sites.iter().enumerate() {
         let id = builder.site(site).map_err(|reason| format!("line {first}: {reason}"))?;
         if id.index() != index {
             return Err(format!("line {first}: {site} has two columns"));
         }
     }
+    restore_blanks(&sites, &mut rows, separator.is_some())?;
     rows.iter().try_for_each(|(number, cells)| {
         add_row(builder, &sites, cells).map_err(|reason| format!("line {number}: {reason}"))
     })
@@ -38,6 +50,89 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
 
 /// The number of a line, and its cells.
 type Row = (usize, Vec<String>);
+
+/// Returns whether a line is empty or only draws a border, as below the heading in Markdown.
+fn is_rule(cells: &[String]) -> bool {
+    cells.iter().all(|cell| cell.chars().all(|sign| "-:=+".contains(sign)))
+}
+
+/// Returns the rows of a table with two sites and a time in each, without its heading.
+fn as_pairs(rows: &[Row]) -> Option<&[Row]> {
+    let is_pair = |(_, cells): &Row| match &cells[..] {
+        [_, to, time] => !is_empty(to) && milliseconds(to).is_err() && milliseconds(time).is_ok(),
+        _ => false,
+    };
+    let pairs = if is_pair(rows.first()?) { rows } else { &rows[1..] };
+    (pairs.len() > 1 && pairs.iter().all(is_pair)).then_some(pairs)
+}
+
+/// Which cells of a table are written.
+#[derive(Clone, Copy)]
+enum Shape {
+    Whole,
+    NoDiagonal,
+    Lower { has_diagonal: bool },
+    Upper { has_diagonal: bool },
+}
+
+impl Shape {
+    const ALL: [Self; 6] = [
+        Self::Whole,
+        Self::NoDiagonal,
+        Self::Lower { has_diagonal: true },
+        Self::Lower { has_diagonal: false },
+        Self::Upper { has_diagonal: true },
+        Self::Upper { has_diagonal: false },
+    ];
+
+    fn has(self, row: usize, column: usize) -> bool {
+        match self {
+            Self::Whole => true,
+            Self::NoDiagonal => row != column,
+            Self::Lower { has_diagonal } => column < row || has_diagonal && column == row,
+            Self::Upper { has_diagonal } => column > row || has_diagonal && column == row,
+        }
+    }
+}
+
+/// Inserts the blank cells, of which spaces leave no trace. The lengths of all rows together tell where they were.
+fn restore_blanks(sites: &[String], rows: &mut [Row], has_separator: bool) -> Result<(), String> {
+    let indexes = rows.iter().map(|(_, cells)| column_of(sites, &name(&cells[0])));
+    // A row without a column gets its own error.
+    let Some(indexes) = indexes.collect::<Option<Vec<_>>>() else { return Ok(()) };
+    let has_blank = |(_, cells): &Row| cells.iter().any(String::is_empty);
+    if rows.iter().any(has_blank) {
+        return Ok(());
+    }
+    let fits = |shape: &Shape| {
+        rows.iter().zip(&indexes).all(|((_, cells), row)| {
+            (0..sites.len()).filter(|column| shape.has(*row, *column)).count() == cells.len() - 1
+        })
+    };
+    if let Some(shape) = Shape::ALL.into_iter().find(fits) {
+        for ((_, cells), row) in rows.iter_mut().zip(indexes) {
+            for column in (0..sites.len()).filter(|column| !shape.has(row, *column)) {
+                cells.insert(column + 1, String::new());
+            }
+        }
+        return Ok(());
+    }
+    // A separator would show a blank before the last time.
+    match rows.iter().find(|(_, cells)| !has_separator && cells.len() <= sites.len()) {
+        Some((number, cells)) => Err(format!(
+            "line {number}: {} has {} for {} sites; write - in each empty cell",
+            cells[0],
+            counted(cells.len() - 1, "time"),
+            sites.len()
+        )),
+        None => Ok(()),
+    }
+}
+
+fn column_of(sites: &[String], name: &str) -> Option<usize> {
+    let same = sites.iter().position(|site| site == name);
+    same.or_else(|| sites.iter().position(|site| site.eq_ignore_ascii_case(name)))
+}
 
 /// Removes the columns of remarks: those that have no row, and something other than times. If the others
 /// would be no cluster, such a column is rather that of a site with a wrong time.
@@ -74,9 +169,7 @@ fn is_empty(cell: &str) -> bool {
 
 fn add_row(builder: &mut Builder, sites: &[String], cells: &[String]) -> Result<(), String> {
     let from = name(&cells[0]);
-    let same = sites.iter().find(|site| **site == from);
-    let Some(from) = same.or_else(|| sites.iter().find(|site| site.eq_ignore_ascii_case(&from)))
-    else {
+    let Some(from) = column_of(sites, &from).map(|column| &sites[column]) else {
         return Err(format!("\"{from}\" has no column; the columns are {}", sites.join(", ")));
     };
     if cells.len() > sites.len() + 1 {
@@ -84,23 +177,42 @@ fn add_row(builder: &mut Builder, sites: &[String], cells: &[String]) -> Result<
     }
     for (to, cell) in sites.iter().zip(&cells[1..]) {
         if to != from && !is_empty(cell) {
-            let time = milliseconds(cell).map_err(|why| format!("\"{cell}\" for {to}: {why}"))?;
-            builder.add(from, to, time)?;
+            add_cell(builder, from, to, cell)?;
         }
     }
     Ok(())
 }
 
+fn add_cell(builder: &mut Builder, from: &str, to: &str, cell: &str) -> Result<(), String> {
+    let time = milliseconds(cell).map_err(|why| format!("\"{cell}\" for {to}: {why}"))?;
+    let link = LinkId { from: builder.site(from)?, to: builder.site(to)? };
+    let back = builder.topology.round_trips.of(link);
+    // Both ends measure the same round trip, so the cells of a row are rather shifted.
+    if !back.is_zero() && time.max(back) > 2 * time.min(back) + NOISE {
+        return Err(format!(
+            "{from} has {} to {to}, but {to} has {} to {from}; check the columns of both rows",
+            time_word(time),
+            time_word(back)
+        ));
+    }
+    builder.add(from, to, time)
+}
+
+/// Short times may differ by this much.
+const NOISE: Duration = Duration::from_millis(5);
+
 /// Returns the cells of a line, without the empty ones at its end.
 fn cells(line: &str, separator: Option<u8>) -> Vec<String> {
-    let Some(separator) = separator else { return super::pairs::words(line) };
+    let Some(separator) = separator else { return super::pairs::joined_at(&[], line) };
+    // A line of Markdown also begins with its separator.
+    let line = line.trim_start_matches(' ').strip_prefix('|').unwrap_or(line);
     let mut reader = csv::ReaderBuilder::new()
         .has_headers(false)
         .delimiter(separator)
         .from_reader(line.as_bytes());
     let record = reader.records().flatten().next().unwrap_or_default();
     let mut cells: Vec<_> =
-        record.iter().map(|cell| cell.trim().trim_matches('"').to_owned()).collect();
+        record.iter().map(|cell| cell.trim().trim_matches(['"', '*']).to_owned()).collect();
     while cells.pop_if(|cell| cell.is_empty()).is_some() {}
     cells
 }

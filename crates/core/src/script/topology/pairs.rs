@@ -36,11 +36,16 @@ fn add_word(builder: &mut Builder, word: &str, sites: &BTreeSet<&str>) -> Result
 
 /// Returns the words of a line. Spaces around a sign and before a unit separate nothing.
 pub(super) fn words(line: &str) -> Vec<String> {
+    joined_at(&SIGNS, line)
+}
+
+/// Like [`words`], with other signs.
+pub(super) fn joined_at(signs: &[char], line: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for part in line.split_whitespace() {
         let is_unit = ["us", "µs", "ms", "s"].contains(&part);
         match words.last_mut() {
-            Some(last) if is_unit || last.ends_with(SIGNS) || part.starts_with(SIGNS) => {
+            Some(last) if is_unit || last.ends_with(signs) || part.starts_with(signs) => {
                 last.push_str(part);
             }
             _ => words.push(part.to_owned()),

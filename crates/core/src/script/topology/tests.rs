@@ -38,6 +38,24 @@ fn a_table_gives_the_mean_of_both_directions() {
 }
 
 #[test]
+fn blank_cells_and_other_forms_of_a_table_keep_each_time_in_its_place() {
+    for text in [
+        "  a   b   c\na     50  240\nb 50      250\nc 240 250",
+        "  a b  c\nc 240 250\na   50 240\nb 50   250",
+        "  a b  c\na   50 240\nb      250\nc",
+        "  a b  c\na 0 50 240\nb   0  250\nc      0",
+        "  a   b   c\na\nb 50\nc 240 250",
+        "  a   b   c\na -\nb 50  -\nc 240 250 -",
+        ",a,b,c\na,50,240\nb,50,250\nc,240,250",
+        "|  | a | b | c |\n| :-- | --: | --- | --- |\n| **a** | | 50 | 240 |\n| b | 50 | | 250 |",
+        "from,to,rtt\na,b,50\na,c,240\nb,c,250",
+        "a b 50ms\na c 240 ms\nc b 250",
+    ] {
+        assert_eq!(words(text), "a-b=50ms a-c=240ms b-c=250ms", "{text}");
+    }
+}
+
+#[test]
 fn an_error_names_its_line_and_cause() {
     for (text, error) in [
         ("a-1-b-1=1ms\na-1-c-1=1ms", "line 1: a-1-b-1 has several hyphens; put / between"),
@@ -47,6 +65,8 @@ fn an_error_names_its_line_and_cause() {
         (";a;b;c\na;0;1,200;3", "line 2: \"1,200\" for b: the comma may mark thousands"),
         (",a,b,c\na,0,far,3", "line 2: \"far\" for b: "),
         (",a,b,c\na,0,#N/A,3", "line 2: \"#N/A\" for b: "),
+        ("a b c\na 50 240\nb 50 0 250", "line 2: a has 2 times for 3 sites; write -"),
+        (",a,b,c\na,0,240,9\nb,50,0,250", "line 3: b has 50ms to a, but a has 240ms to b"),
         (",a,b,c\na,0,1,3", "the round-trip time b-c is missing"),
     ] {
         let found = parse(text).expect_err(text);
