@@ -15,8 +15,12 @@ type Tool = &'static [&'static str];
 /// Copies text with the first clipboard tool that works, and returns the tool's name. Blocks for up
 /// to 2 seconds per tool.
 pub(crate) fn copy_with_tool(text: &str) -> Option<&'static str> {
-    let has = |name: &str| env::var_os(name).is_some_and(|value| !value.is_empty());
-    tools(has, env::consts::OS, text).into_iter().find(|tool| run(tool, text)).map(|tool| tool[0])
+    let tools = tools(is_set, env::consts::OS, text);
+    tools.into_iter().find(|tool| run(tool, text)).map(|tool| tool[0])
+}
+
+fn is_set(variable: &str) -> bool {
+    env::var_os(variable).is_some_and(|value| !value.is_empty())
 }
 
 /// Returns the tools that could exist on this system and can copy the text, the best first. `has` tells
@@ -36,6 +40,11 @@ fn tools(has: impl Fn(&str) -> bool, system: &str, text: &str) -> Vec<Tool> {
     if has("DISPLAY") {
         tools.push(&["xclip", "-selection", "clipboard"]);
         tools.push(&["xsel", "--clipboard", "--input"]);
+    }
+    // By default, tmux ignores the escape sequence of a program. Before version 3.2, it has only its own buffer.
+    if has("TMUX") {
+        tools.push(&["tmux", "load-buffer", "-w", "-"]);
+        tools.push(&["tmux", "load-buffer", "-"]);
     }
     tools
 }
@@ -74,14 +83,32 @@ fn succeeds(child: &mut Child) -> bool {
     }
 }
 
-/// Returns the escape sequence that makes a terminal copy text to the clipboard, or `None` if the
-/// text is too long for a terminal. tmux and screen need no special form: they forward the sequence
-/// if their configuration allows it.
-pub(crate) fn osc52(text: &str) -> Option<String> {
+/// Returns the escape sequence that makes the user's terminal copy text to the clipboard, or `None` if the text is too
+/// long for a terminal.
+pub(crate) fn copy_request(text: &str) -> Option<String> {
+    // Over SSH, only the name of the terminal tells. tmux may use the same name.
+    let is_named_screen = env::var("TERM").is_ok_and(|name| name.starts_with("screen"));
+    let is_in_screen = is_set("STY") || is_named_screen && !is_set("TMUX");
+    osc52(text).map(|sequence| if is_in_screen { through_screen(&sequence) } else { sequence })
+}
+
+/// Wraps a sequence so that GNU screen passes it to the terminal. It would swallow a short one, and print most of a long
+/// one.
+fn through_screen(sequence: &str) -> String {
+    // The usual end of the sequence would end its wrapping.
+    let sequence = sequence.replace("\x1b\\", "\x07");
+    let parts = sequence.as_bytes().chunks(SCREEN_STRING_MAX).map(String::from_utf8_lossy);
+    parts.map(|part| ["\x1bP", &part, "\x1b\\"].concat()).collect()
+}
+
+fn osc52(text: &str) -> Option<String> {
     let mut sequence = String::new();
     CopyToClipboard::to_clipboard_from(text).write_ansi(&mut sequence).ok()?;
     (sequence.len() <= OSC52_MAX).then_some(sequence)
 }
+
+/// Old versions of GNU screen pass on only strings below 256 bytes.
+const SCREEN_STRING_MAX: usize = 250;
 
 /// The time limit for a tool.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -107,6 +134,16 @@ mod tests {
         assert_eq!(names(&["DISPLAY", "WAYLAND_DISPLAY"], "linux"), ["wl-copy", "xclip", "xsel"]);
         assert_eq!(names(&["WSL_INTEROP"], "linux"), ["clip.exe"]);
         assert_eq!(names(&[], "macos"), ["pbcopy"]);
+        assert_eq!(names(&["TMUX", "DISPLAY"], "linux"), ["xclip", "xsel", "tmux", "tmux"]);
+    }
+
+    #[test]
+    fn gnu_screen_gets_short_strings_that_form_the_sequence() {
+        let wrapped = through_screen(&osc52(&"xxx".repeat(400)).unwrap());
+        let parts = wrapped.split_terminator("\x1b\\");
+        let parts: Vec<_> = parts.map(|part| part.strip_prefix("\x1bP").unwrap()).collect();
+        assert!(parts.iter().all(|part| part.len() < 256));
+        assert_eq!(parts.concat(), format!("\x1b]52;c;{}\x07", "eHh4".repeat(400)));
     }
 
     #[test]

@@ -11,7 +11,7 @@
 
 use std::time::Duration;
 
-use ratatui::crossterm::event::Event;
+use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use terminput_crossterm::to_crossterm;
 
 /// An input from the terminal.
@@ -168,8 +168,9 @@ impl Parser {
             }
             [ESC, b'[', body @ .., last] if !is_action(body, *last) => {}
             [ESC, b'[', body @ .., b'u'] => {
-                inputs.extend(position(body));
-                inputs.extend(event(bytes).map(TerminalInput::Event));
+                let position = position(body);
+                let key = event(bytes).map(|key| as_in_other_terminals(key, position.as_ref()));
+                inputs.extend(position.into_iter().chain(key.map(TerminalInput::Event)));
             }
             _ => inputs.extend(event(bytes).map(TerminalInput::Event)),
         }
@@ -178,6 +179,24 @@ impl Parser {
 
 fn event(bytes: &[u8]) -> Option<Event> {
     to_crossterm(terminput::Event::parse_from(bytes).ok()??).ok()
+}
+
+/// Most terminals send the same byte for Ctrl-[ and Esc, and users rely on that. The same holds for Tab and Enter.
+fn as_in_other_terminals(input: Event, position: Option<&TerminalInput>) -> Event {
+    let Event::Key(key) = input else { return input };
+    let code = match position {
+        Some(TerminalInput::Position { typed, english }) if !typed.is_ascii() => {
+            KeyCode::Char(*english)
+        }
+        _ => key.code,
+    };
+    let code = match (key.modifiers, code) {
+        (KeyModifiers::CONTROL, KeyCode::Char('[')) => KeyCode::Esc,
+        (KeyModifiers::CONTROL, KeyCode::Char('i')) => KeyCode::Tab,
+        (KeyModifiers::CONTROL, KeyCode::Char('m')) => KeyCode::Enter,
+        _ => return input,
+    };
+    Event::Key(KeyEvent { code, modifiers: KeyModifiers::NONE, ..key })
 }
 
 /// Classifies a control sequence by the bytes after `ESC [`.

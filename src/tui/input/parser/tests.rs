@@ -242,3 +242,12 @@ fn invalid_bytes_have_no_effect() {
         parser.take(&[if byte < 64 { ESC } else { byte & 0x7f }]);
     }
 }
+
+#[test]
+fn ctrl_bracket_is_esc_under_the_kitty_protocol_too() {
+    let last = |bytes: &str| Parser::default().take(bytes.as_bytes()).pop().unwrap();
+    for (with_control, key) in [("91", "27"), ("1093::91", "27"), ("105", "9"), ("109", "13")] {
+        assert_eq!(last(&format!("\x1b[{with_control};5u")), last(&format!("\x1b[{key}u")));
+    }
+    assert_ne!(last("\x1b[91u"), last("\x1b[27u"));
+}
