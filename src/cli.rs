@@ -71,7 +71,14 @@ pub fn main() -> ExitCode {
     let matches =
         matches.unwrap_or_else(|error| asked_help::checked(error, &command(), &words).exit());
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    ExitCode::from(exit_status(dispatch(arguments)))
+    let result = dispatch(arguments);
+    let signal = result.as_ref().err().and_then(|error| error.downcast_ref().copied());
+    let status = exit_status(result);
+    // Ctrl-C counts even if it is the usual end of the command, or if an error has followed it.
+    if let Some(signal) = signal.or_else(Interrupted::by_keyboard) {
+        signal.die();
+    }
+    ExitCode::from(status)
 }
 
 /// Reports the error of a command, if any, and returns the exit status of the program.

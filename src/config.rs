@@ -98,6 +98,17 @@ pub enum ConfigError {
 
 const SELECT: &str = "; select the first ones with --replicas N, or with the field \"n\"";
 
+/// Replaces an error of the syntax if its line has a character that only looks right.
+fn name_look_alike(error: serde_json::Error, text: &str) -> serde_json::Error {
+    let line = text.lines().nth(error.line().saturating_sub(1));
+    match line.and_then(files::diagnosis::look_alike) {
+        Some(cause) if error.is_syntax() => {
+            serde::de::Error::custom(format!("line {}: {cause}", error.line()))
+        }
+        _ => error,
+    }
+}
+
 impl Config {
     /// Reads a configuration file.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
@@ -113,7 +124,7 @@ impl Config {
     /// Parses the text of the file at `path`.
     fn parse(path: &Path, text: &str, replicas: Option<usize>) -> Result<Self, ConfigError> {
         let AnyCase(mut file): AnyCase<ConfigFile> = serde_json::from_str(text)
-            .map_err(|error| name_comment(error, text))
+            .map_err(|error| name_look_alike(name_comment(error, text), text))
             .map_err(|source| ConfigError::Malformed { path: path.to_owned(), source })?;
         let mut spare = Vec::new();
         if let Some(count) = replicas.or(file.n) {

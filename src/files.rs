@@ -7,8 +7,10 @@
 //! * Output never destroys another file of the program ([`output`]). A whole file appears at once, and is on the
 //!   disk by then (`atomic`).
 
+pub(crate) mod alarm;
 pub(crate) mod atomic;
 mod claims;
+pub(crate) mod diagnosis;
 mod error;
 pub(crate) mod fields;
 mod input;

@@ -42,6 +42,7 @@ use crate::cli::arguments::known::{
 };
 use crate::cli::arguments::members::MembersArguments;
 use crate::cli::arguments::outputs::OutputArguments;
+use crate::cli::arguments::outputs::file_of;
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::arguments::replica::ReplicaArguments;
 use crate::cli::arguments::screen::ScreenArguments;
@@ -235,7 +236,7 @@ pub(crate) struct CheckArguments {
     #[arg(long)]
     pub json: bool,
     /// Draw the calls of the clients and their order in FILE, as SVG
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = file_of("svg"))]
     pub plot: Option<PathBuf>,
     /// Open the calls that lead to a violation in the monitor
     #[arg(long)]
@@ -251,7 +252,7 @@ pub(crate) struct FilmArguments {
     /// Script file; - for standard input
     pub script: PathBuf,
     /// Write the animation to FILE
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = file_of("svg"))]
     pub output: PathBuf,
     /// Give the screen N columns
     #[arg(long, value_name = "N", default_value_t = 120, value_parser = clap::value_parser!(u16).range(60..=400))]
@@ -286,7 +287,7 @@ pub(crate) struct LearnArguments {
     #[arg(long, value_name = "LESSON", num_args = 1.., conflicts_with = "lesson", value_parser = KnownValues::new(PathBufValueParser::new(), lessons_and_challenges()), hide_possible_values = true)]
     pub check: Vec<PathBuf>,
     /// Write the marks for the folder of --check to FILE, as CSV
-    #[arg(long, value_name = "FILE", requires = "check", conflicts_with_all = ["lesson", "list", "export"])]
+    #[arg(long, value_name = "FILE", requires = "check", conflicts_with_all = ["lesson", "list", "export"], value_parser = file_of("csv"))]
     pub csv: Option<PathBuf>,
     /// The monitor's screen.
     #[command(flatten)]
@@ -407,7 +408,7 @@ pub(crate) struct SimArguments {
     #[arg(long)]
     pub json: bool,
     /// Record the run of --seed in a new FILE for 'epaxos-tui replay', instead of checking it
-    #[arg(long, value_name = "FILE", requires = "seed", conflicts_with_all = ["json", "disks", "keep_going"])]
+    #[arg(long, value_name = "FILE", requires = "seed", conflicts_with_all = ["json", "disks", "keep_going"], value_parser = file_of("jsonl"))]
     pub record: Option<PathBuf>,
 }
 
@@ -485,8 +486,8 @@ Examples:
   epaxos-tui check history.edn --plot history.svg
   epaxos-tui check jepsen.log --initial 0
 
-Exit status: 0 if all checked properties hold, 1 after a violation or if the trace is unreadable,
-3 if linearizability is undecided.";
+Exit status: 0 if all properties hold, 1 after a violation or if the trace is unreadable, 3 if a
+property is undecided, as in a trace that lacks steps.";
 
 const FILM_EXAMPLES: &str = "\
 Examples:

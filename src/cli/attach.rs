@@ -29,7 +29,7 @@ pub(crate) fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
         let config = ClusterConfig { endpoints: options.endpoints, ..ClusterConfig::new(replicas) };
         let options = ExternalClusterOptions {
             endpoints: listed.endpoints,
-            start: Some(StartCommand { line, folder: None }),
+            start: Some(StartCommand::new(line, None)),
             credentials: None,
             logs: arguments.logs.clone(),
             quiet: arguments.idle_timeout,

@@ -10,7 +10,7 @@ use crate::cli::error::{Undecided, UsageError};
 use crate::cli::files::open_output;
 use crate::cli::monitor;
 use crate::cli::output::print;
-use crate::files::{FileKind, open_lines};
+use crate::files::{FileKind, diagnosis, open_lines};
 use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
 use epaxos_core::export::history;
@@ -43,7 +43,7 @@ pub(crate) fn run(arguments: &CheckArguments) -> anyhow::Result<()> {
         })?;
     }
     match report.violations.len() {
-        0 if report.has_undecided => Err(Undecided.into()),
+        0 if !report.undecided.is_empty() => Err(Undecided.into()),
         0 => Ok(printed?),
         1 => Err(anyhow!("the trace has a violation{hint}")),
         count => Err(anyhow!("the trace has {count} violations{hint}")),
@@ -56,6 +56,13 @@ fn report(file: &Path, initial: Option<&Value>) -> anyhow::Result<(CheckReport, 
     let read = || {
         let mut start = Vec::new();
         input.by_ref().take(1 << 16).read_to_end(&mut start).map_err(check::CheckError::from)?;
+        anyhow::ensure!(
+            !start.trim_ascii().is_empty(),
+            "it is empty, so there is nothing to check"
+        );
+        if let Some(reason) = diagnosis::compression(&start) {
+            anyhow::bail!(reason);
+        }
         let whole = start.as_slice().chain(input);
         if !jepsen::is_history(&start) {
             anyhow::ensure!(

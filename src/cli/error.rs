@@ -9,7 +9,7 @@ pub(crate) struct UsageError(pub String);
 
 /// A check has found no violation, but could not rule one out. Exit status 3.
 #[derive(Debug, thiserror::Error)]
-#[error("undecided: too many operations overlap to find a linear order or to rule one out")]
+#[error("undecided: no violation was found, but a part was not checked")]
 pub(crate) struct Undecided;
 
 /// A comparison of `cas` or `txn` has failed, for this reason. Exit status 3.

@@ -8,6 +8,7 @@ use anyhow::{Context, anyhow};
 
 use crate::cli::arguments::outputs::{ExportArgument, OutputArguments};
 use crate::cli::error::UsageError;
+use crate::files::alarm::{Alarm, Watched};
 use crate::files::output::{Claim, IfExists, OutputFile, OutputStream, WriteError};
 use crate::tools::metrics;
 use crate::tools::run::TracePrinter;
@@ -23,17 +24,20 @@ use epaxos_server::live::cluster::LiveCluster;
 /// The output files of a run. They are opened before the cluster starts, so that an unwritable path
 /// is reported before there are results to lose.
 pub(crate) struct OutputFiles {
-    trace: Option<Arc<Mutex<TracePrinter<BufWriter<OutputStream>>>>>,
-    record: Option<OutputStream>,
+    trace: Option<Arc<Mutex<TracePrinter<BufWriter<RunStream>>>>>,
+    record: Option<RunStream>,
     recording: Option<Arc<Mutex<RecordingWriter>>>,
     metrics: Option<OutputFile>,
     exports: Vec<(Format, OutputFile)>,
 }
 
+/// A file that is written during the run.
+type RunStream = Watched<OutputStream>;
+
 /// Writes a recording during the run.
 struct RecordingWriter {
     recorder: Recorder,
-    out: BufWriter<OutputStream>,
+    out: BufWriter<RunStream>,
     /// The first write error. The writer writes nothing after it.
     failed: Option<io::Error>,
 }
@@ -72,7 +76,11 @@ impl RecordingWriter {
 
 impl OutputFiles {
     /// Opens the files named in the arguments, for a cluster of `replicas`.
-    pub(crate) fn create(arguments: &OutputArguments, replicas: usize) -> anyhow::Result<Self> {
+    pub(crate) fn create(
+        arguments: &OutputArguments,
+        replicas: usize,
+        alarm: &Alarm,
+    ) -> anyhow::Result<Self> {
         // Opening can truncate a file, so all conflicts between paths are checked first.
         let claim = |role: &str, file: Option<&PathBuf>| {
             file.map(|file| Claim::new(role, file)).transpose().map_err(write_error)
@@ -87,7 +95,8 @@ impl OutputFiles {
         let exports: Vec<_> = exports.collect::<anyhow::Result<_>>()?;
 
         let stream = |claim: Option<Claim>, existing| {
-            claim.map(|claim| claim.stream(existing)).transpose().map_err(write_error)
+            let open = |claim: Claim| claim.stream(existing).map(|stream| alarm.watch(stream));
+            claim.map(open).transpose().map_err(write_error)
         };
         let whole = |claim: Claim| claim.file(IfExists::Replace).map_err(write_error);
         // A recording cannot be reproduced, so an existing file is never overwritten.
@@ -104,8 +113,12 @@ impl OutputFiles {
 
     /// Whether the arguments have named a file.
     pub(super) fn has_any(&self) -> bool {
-        let records = self.record.is_some() || self.recording.is_some();
-        records || self.trace.is_some() || self.metrics.is_some() || !self.exports.is_empty()
+        self.has_streams() || self.metrics.is_some() || !self.exports.is_empty()
+    }
+
+    /// Whether the arguments have named a file that is written during the run.
+    pub(super) fn has_streams(&self) -> bool {
+        self.record.is_some() || self.recording.is_some() || self.trace.is_some()
     }
 
     /// Starts the recording of a new cluster, if the arguments request one.

@@ -16,6 +16,7 @@ use crate::cli::cluster_options::script_options;
 use crate::cli::files::{OutputFiles, open_output};
 use crate::cli::output::print;
 use crate::cli::resources::{self, ClusterRoom};
+use crate::files::alarm::Alarm;
 use crate::files::{FileKind, read_text};
 use crate::tui::{TICK, log_pane};
 use epaxos_core::control::cluster::Cluster;
@@ -193,7 +194,8 @@ pub(crate) fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let options = script_options(&arguments.cluster)?;
     let room = ClusterRoom::require(&options, resources::processors())?;
     let output = open_output("--output", &arguments.output)?;
-    let mut files = OutputFiles::create(&arguments.cluster.outputs, options.replicas)?;
+    let mut files =
+        OutputFiles::create(&arguments.cluster.outputs, options.replicas, &Alarm::default())?;
     let mut live = room.start()?;
     live.on_lines(files.tracer());
     files.record(&mut live);

@@ -17,6 +17,7 @@ use crate::tui::clusters::{ClusterHost, ClusterLink};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::view::View;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
@@ -78,14 +79,19 @@ impl Host {
         ClusterLink { config, requests, reports, backlog }
     }
 
-    /// Ends the cluster after the screen has closed. Cancels its waits, unless the user `has_quit`.
-    pub(crate) fn end(mut self, has_quit: bool) -> anyhow::Result<()> {
+    /// Ends the cluster after the screen has closed. Cancels its waits, unless the user `has_quit`. The counters and the
+    /// exports are those of `branch`, if there is one.
+    pub(crate) fn end(mut self, has_quit: bool, branch: Option<&View>) -> anyhow::Result<()> {
         // The process exits soon. Freeing the whole view first would delay the shell prompt.
-        std::mem::forget(self.finish(has_quit)?);
+        std::mem::forget(self.finish(has_quit, branch)?);
         self.failure.map_or(Ok(()), Err)
     }
 
-    fn finish(&mut self, has_quit: bool) -> anyhow::Result<Option<ShutdownReport>> {
+    fn finish(
+        &mut self,
+        has_quit: bool,
+        branch: Option<&View>,
+    ) -> anyhow::Result<Option<ShutdownReport>> {
         let Some(Served { lost, last_sender, thread }) = self.served.take() else {
             return Ok(None);
         };
@@ -99,7 +105,7 @@ impl Host {
         let files = self.files.take();
         let served = thread.join().map_err(|_| anyhow!("the cluster's thread ended in a panic"))?;
         // The cluster's own view is complete, even if the screen has failed.
-        files.map_or(Ok(()), |files| files.finish(&served.view))?;
+        files.map_or(Ok(()), |files| files.finish(branch.unwrap_or(&served.view)))?;
         Ok(Some(served))
     }
 }
@@ -107,7 +113,7 @@ impl Host {
 impl ClusterHost for Host {
     fn stop(&mut self) -> Option<String> {
         let has_files = self.files.as_ref().is_some_and(OutputFiles::has_any);
-        match self.finish(false) {
+        match self.finish(false, None) {
             Ok(_) => has_files.then(|| "the output files are complete".to_owned()),
             Err(error) => Some(format!("{:#}", self.failure.insert(error))),
         }

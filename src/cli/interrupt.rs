@@ -4,16 +4,21 @@
 //! its child processes, or prints the results so far. A signal that arrives before the subcommand
 //! listens ends the process immediately, which is the system's default. A subcommand therefore
 //! listens before it creates a file or starts a process.
+//!
+//! Afterwards the process dies of the signal. A shell takes an ordinary exit for a sign that the program has
+//! used Ctrl-C for itself, and continues its loop or its script.
 
 use std::fs;
 use std::process::{self, Command};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::thread;
 use std::time::Duration;
 
 use anyhow::Context;
 use futures::future::select_all;
+use signal_hook::consts::{SIGINT, SIGQUIT};
+use signal_hook::low_level::emulate_default_handler;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
@@ -36,7 +41,23 @@ impl Interrupted {
     pub(crate) fn status(self) -> u8 {
         u8::try_from(128 + self.0).unwrap_or(u8::MAX)
     }
+
+    /// Returns the Ctrl-C that the process has received, if any.
+    pub(crate) fn by_keyboard() -> Option<Self> {
+        HAS_CTRL_C.load(Ordering::Acquire).then_some(Self(SIGINT))
+    }
+
+    /// Ends the process as the signal would have.
+    pub(crate) fn die(self) -> ! {
+        // SIGQUIT would dump a core, and no signal of its own ends the first process of a container.
+        if self.0 != SIGQUIT && process::id() != 1 {
+            emulate_default_handler(self.0).ok();
+        }
+        process::exit(self.status().into())
+    }
 }
+
+static HAS_CTRL_C: AtomicBool = AtomicBool::new(false);
 
 impl Interrupt {
     /// Starts to listen for signals.
@@ -56,7 +77,9 @@ impl Interrupt {
             signals()
         };
         let listen = async move {
-            number.store(next(&mut signals).await, Ordering::Release);
+            let first = next(&mut signals).await;
+            number.store(first, Ordering::Release);
+            HAS_CTRL_C.store(first == SIGINT, Ordering::Release);
             token.cancel();
             // A closing terminal or a service manager sends several signals at once.
             let same_interrupt = async {
@@ -70,7 +93,7 @@ impl Interrupt {
         let thread = thread::Builder::new().name("signals".to_owned()).spawn(move || {
             let interrupted = runtime.block_on(listen);
             before_exit();
-            process::exit(interrupted.status().into());
+            interrupted.die();
         });
         thread.context("cannot start a thread")?;
         Ok(interrupt)

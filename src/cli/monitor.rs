@@ -4,7 +4,7 @@ use std::io;
 use std::mem;
 use std::path::Path;
 
-use anyhow::{anyhow, ensure};
+use anyhow::anyhow;
 use rustix::io::Errno;
 use tokio::signal::unix::SignalKind;
 use tracing_subscriber::layer::SubscriberExt;
@@ -24,13 +24,17 @@ use crate::cli::preferences::Preferences;
 use crate::cli::rerun::rerun;
 use crate::cli::resources::ClusterRoom;
 use crate::cli::{plain, resources, terminal};
+use crate::files::alarm::Alarm;
 use crate::files::output::{Claim, IfExists};
 use crate::files::{FileKind, read_text};
 use crate::grade::external_cluster::ExternalCluster;
 use crate::tui;
+use crate::tui::Ending;
 use crate::tui::clusters::ClusterLink;
+use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::count::counted;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_screens::app::App;
 use epaxos_screens::keys::{FileError, KeyBindings};
 use epaxos_screens::screens;
@@ -50,7 +54,7 @@ pub(crate) fn demo(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyh
 fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> anyhow::Result<()> {
     let options = embedded_options(cluster)?;
     let Some(mut monitor) = MonitorSetup::new(screen, is_demo)? else { return Ok(()) };
-    monitor.host.files = Some(OutputFiles::create(&cluster.outputs, options.replicas)?);
+    monitor.create_files(&cluster.outputs, options.replicas)?;
     let room = ClusterRoom::require(&options, MONITOR_THREADS)?;
     if is_demo {
         monitor.screen.opening = tui::Opening::Demo;
@@ -118,6 +122,10 @@ impl MonitorSetup {
             arguments.record_screen.as_deref().map(open).transpose().map_err(write_error)?;
         let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
         let Preferences { ascii, theme, mouse, start_in_panes, .. } = preferences;
+        let ended = interrupt.token().child_token();
+        // Nobody watches a pipe, so it stops when its run is no longer recorded.
+        let is_pipe = reader == Some(Reader::Pipe);
+        let alarm = if is_pipe { Alarm::cancelling(ended.clone()) } else { Alarm::default() };
         let screen = tui::MonitorOptions {
             ascii: ascii || tui::environment::needs_ascii(),
             theme,
@@ -127,7 +135,8 @@ impl MonitorSetup {
             screen_recording,
             keys,
             rerun,
-            ended: interrupt.token(),
+            ended,
+            alarm,
             ..tui::MonitorOptions::default()
         };
         Ok(Some(Self { screen, reader, interrupt, host: Host::default() }))
@@ -140,8 +149,13 @@ impl MonitorSetup {
         replicas: usize,
     ) -> anyhow::Result<Option<Self>> {
         let Some(mut monitor) = Self::new(screen, false)? else { return Ok(None) };
-        monitor.host.files = Some(OutputFiles::create(outputs, replicas)?);
+        monitor.create_files(outputs, replicas)?;
         Ok(Some(monitor))
+    }
+
+    fn create_files(&mut self, outputs: &OutputArguments, replicas: usize) -> anyhow::Result<()> {
+        self.host.files = Some(OutputFiles::create(outputs, replicas, &self.screen.alarm)?);
+        Ok(())
     }
 
     /// Shows a cluster until the user quits.
@@ -159,22 +173,54 @@ impl MonitorSetup {
     fn run(mut self, link: ClusterLink, setup: impl FnOnce(App) -> App) -> anyhow::Result<()> {
         let runtime = resources::screen_runtime()?;
         self.screen.has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
-        let ended = if let Some(reader) = self.reader {
+        let has_streams = self.host.files.as_ref().is_some_and(OutputFiles::has_streams);
+        let stop = self.screen.ended.clone();
+        let mut ending = if let Some(reader) = self.reader {
             runtime.block_on(plain::show(reader, self.screen, link, setup))
         } else {
             let _runtime = runtime.enter();
-            let shown = tui::show(self.screen, link, setup, Some(&mut self.host));
-            shown.map(|app| (app, 0)).map_err(screen_error)
+            tui::show(self.screen, link, setup, Some(&mut self.host)).map_err(screen_error)
         };
-        self.host.end(ended.is_ok() && self.interrupt.check().is_ok())?;
-        self.interrupt.check()?;
-        let (app, errors) = ended?;
-        // The process exits soon. Freeing the whole run first would delay the shell prompt.
-        mem::forget(app);
-        ensure!(errors == 0, "the input caused {}", counted(errors, "error"));
-        Ok(())
+        let has_quit = ending.is_ok() && !stop.is_cancelled();
+        let mut branch = None;
+        if let Ok(Ending { app, failures }) = &mut ending
+            && self.host.files.as_ref().is_some_and(OutputFiles::has_any)
+        {
+            branch = last_branch(app).unwrap_or_else(|reason| {
+                failures.push(format!("the output files have main, and not the branch: {reason}"));
+                None
+            });
+            if branch.is_some() && has_streams && self.reader == Some(Reader::Pipe) {
+                failures.push(STREAMS_LACK_BRANCH.to_owned());
+            }
+        }
+        self.host.end(has_quit, branch.as_ref())?;
+        let failures = ending.map(|Ending { app, failures }| {
+            // The process exits soon. Freeing the whole run first would delay the shell prompt.
+            mem::forget(app);
+            failures
+        });
+        match (failures, self.interrupt.check()) {
+            (Ok(failures), _) if !failures.is_empty() => Err(anyhow!(failures.join("; "))),
+            (_, Err(interrupted)) => Err(interrupted.into()),
+            (failures, Ok(())) => failures.map(drop),
+        }
     }
 }
+
+/// Returns the end of the displayed branch, unless that is `main`.
+fn last_branch(app: &mut App) -> Result<Option<View>, String> {
+    let timeline = &mut app.context.timeline;
+    let (branch, _) = timeline.position();
+    if branch == BranchId::MAIN {
+        return Ok(None);
+    }
+    let end = timeline.run_tree.at(branch, u64::MAX).map_err(|error| error.to_string())?;
+    Ok(Some(end.view().clone()))
+}
+
+const STREAMS_LACK_BRANCH: &str = "the input has ended in a branch, but --trace and --record have only main; \
+                                   end the input with: switch main";
 
 fn screen_error(error: io::Error) -> anyhow::Error {
     if error.kind() == io::ErrorKind::BrokenPipe {

@@ -12,11 +12,13 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::cli::challenges::rule_off;
 use crate::cli::output::{OutputError, is_closed_pipe, notify, print};
+use crate::files::alarm::Alarm;
 use crate::files::open_dialogue;
-use crate::tui::MonitorOptions;
 use crate::tui::clusters::ClusterLink;
 use crate::tui::visit::{Visit, write_hand_in};
+use crate::tui::{Ending, MonitorOptions};
 use epaxos_core::control::request::Report;
+use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
 use epaxos_screens::UiEffect;
 use epaxos_screens::Wins;
@@ -33,13 +35,12 @@ pub(super) enum Reader {
 }
 
 /// Executes the lines of standard input, and prints what happens, until `quit` or the end of the input.
-/// Returns the app, and the number of errors that must set the exit status.
 pub(super) async fn show(
     reader: Reader,
     mut options: MonitorOptions,
     link: ClusterLink,
     setup: impl FnOnce(App) -> App,
-) -> anyhow::Result<(App, usize)> {
+) -> anyhow::Result<Ending> {
     let (visit, app) = Visit::begin(&mut options, link.config.clone());
     let app = setup(app);
     let is_live = app.context.timeline.is_live();
@@ -55,7 +56,8 @@ pub(super) async fn show(
         Reader::Person => PlainMonitor::new(app),
         Reader::Pipe => PlainMonitor::for_pipe(app),
     };
-    let mut dialogue = Dialogue { printer, monitor, link, visit };
+    let alarm = Some(options.alarm.clone());
+    let mut dialogue = Dialogue { printer, monitor, link, visit, alarm, failures: Vec::new() };
     dialogue.flush()?;
     if is_recording && io::stdin().is_terminal() {
         print("Type a command such as back, logs, help or quit.\n")?;
@@ -65,18 +67,32 @@ pub(super) async fn show(
     let ended = work.catch_unwind().await;
     dialogue.link.close();
     let (mut app, errors) = dialogue.monitor.finish();
+    let mut failures = dialogue.failures;
+    if errors > 0 && reader == Reader::Pipe {
+        failures.push(format!("the input caused {}", counted(errors, "error")));
+    }
     // Standard output ends with the answer to the last line.
     match dialogue.visit.end(&mut app, None) {
         Ok(Some(saved)) if reader == Reader::Person || io::stderr().is_terminal() => notify(&saved),
         Ok(_) => {}
-        Err(error) => notify(&format!("epaxos-tui: warning: {error:#}")),
+        // A script may run as a user without a home, who has never had a state folder.
+        Err(error) if reader == Reader::Pipe && is_forbidden(&error) => {
+            notify(&format!("epaxos-tui: warning: {error:#}"));
+        }
+        Err(error) => failures.push(format!("{error:#}")),
     }
-    let errors = if reader == Reader::Pipe { errors } else { 0 };
     match ended.unwrap_or_else(|panic| resume_unwind(panic)).transpose() {
         // A reader that leaves early is no failure, and must not hide the errors before that.
-        Err(error) if errors == 0 || !is_closed_pipe(&error) => Err(error),
-        _ => Ok((app, errors)),
+        Err(error) if failures.is_empty() || !is_closed_pipe(&error) => Err(error),
+        _ => Ok(Ending { app, failures }),
     }
+}
+
+/// Returns whether this user may not write there at all.
+fn is_forbidden(error: &anyhow::Error) -> bool {
+    use io::ErrorKind::{NotADirectory, PermissionDenied, ReadOnlyFilesystem};
+    let kind = error.downcast_ref().map(io::Error::kind);
+    matches!(kind, Some(NotADirectory | PermissionDenied | ReadOnlyFilesystem))
 }
 
 struct Dialogue {
@@ -84,6 +100,9 @@ struct Dialogue {
     monitor: PlainMonitor,
     link: ClusterLink,
     visit: Visit,
+    /// `None` once the reader knows of it.
+    alarm: Option<Alarm>,
+    failures: Vec<String>,
 }
 
 impl Dialogue {
@@ -137,6 +156,11 @@ impl Dialogue {
                 _ => {}
             }
         }
+        if self.printer.reader == Reader::Person
+            && let Some(alarm) = self.alarm.take_if(|alarm| alarm.cause().is_some())
+        {
+            print(&format!("Error: {}\n", alarm.cause().unwrap_or_default()))?;
+        }
         let printed = self.printer.say(self.monitor.take_lines());
         for complaint in self.monitor.take_complaints() {
             notify(&shown::lines(&self.printer.encoded(complaint)));
@@ -144,11 +168,11 @@ impl Dialogue {
         printed
     }
 
-    fn save_wins(&self, new: Wins) -> Result<(), OutputError> {
+    fn save_wins(&mut self, new: Wins) -> Result<(), OutputError> {
         if let Err(error) = self.visit.save_wins(new) {
             match self.printer.reader {
                 Reader::Person => print(&format!("Error: {error:#}\n"))?,
-                Reader::Pipe => notify(&format!("epaxos-tui: warning: {error:#}")),
+                Reader::Pipe => self.failures.push(format!("{error:#}")),
             }
         }
         Ok(())

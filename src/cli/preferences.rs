@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::cli::arguments::screen::{ScreenArguments, ThemeArgument};
 use crate::cli::error::UsageError;
-use crate::files::{FileKind, read_text};
+use crate::files::{FileKind, diagnosis, read_text};
 use crate::tui::state_folder::StateFolder;
 use epaxos_screens::theme::Theme;
 
@@ -66,7 +66,9 @@ impl Preferences {
         let saved: Self = toml::from_str(&text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             let line = before.matches('\n').count() + 1;
-            UsageError(format!("{}, line {line}: {}", file.display(), error.message()))
+            let cause = text.lines().nth(line - 1).and_then(diagnosis::look_alike);
+            let cause = cause.as_deref().unwrap_or(error.message());
+            UsageError(format!("{}, line {line}: {cause}", file.display()))
         })?;
         Ok(Self { keys: saved.keys.map(|keys| file.with_file_name(keys)), ..saved })
     }

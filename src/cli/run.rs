@@ -3,8 +3,9 @@
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, bail};
 
 use crate::cli::arguments::ClusterArguments;
 use crate::cli::arguments::tls::TlsArguments;
@@ -15,6 +16,7 @@ use crate::cli::files::OutputFiles;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{OutputError, warn_about};
 use crate::cli::resources::{self, ClusterRoom};
+use crate::files::alarm::Alarm;
 use crate::files::streams;
 use crate::files::{FileKind, read_text};
 use crate::tools::run;
@@ -25,6 +27,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
 use epaxos_core::script::file::{Script, ScriptError};
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Unanswered;
 use epaxos_protocol::command::Operation;
 use epaxos_screens::Row;
 use epaxos_server::live::cluster::LiveCluster;
@@ -63,10 +66,12 @@ pub(crate) fn run(
     };
     let replicas = target.replicas();
     let interrupt = Interrupt::listen()?;
-    let mut files = OutputFiles::create(&arguments.outputs, replicas)?;
+    let ended = interrupt.token().child_token();
+    let alarm = Alarm::cancelling(ended.clone());
+    let mut files = OutputFiles::create(&arguments.outputs, replicas, &alarm)?;
 
     let mut cluster = target.open()?;
-    cluster.cancel_waits_with(interrupt.token());
+    cluster.cancel_waits_with(ended.clone());
     let checker = check.then(|| Arc::new(Mutex::new(RunChecker::new(&cluster.view().config))));
     subscribe(&mut cluster, &mut files, checker.clone());
     let out = BufWriter::new(streams::stdout());
@@ -81,8 +86,14 @@ pub(crate) fn run(
     });
     // The states of the replicas, if they ran before, are the first reports.
     cluster.drain_inbox();
-    let result = run::run(&mut cluster, &script, &printer, || interrupt.check().is_err());
-    let result = result.map(|session| session.into_unanswered(&mut cluster));
+    let result = run::run(&mut cluster, &script, &printer, || ended.is_cancelled());
+    let is_lasting = cluster.has_lasting_data();
+    let result = result.map(|mut session| {
+        if is_lasting {
+            session.await_answers(&mut cluster, ANSWER_TIMEOUT);
+        }
+        session.into_unanswered(&mut cluster)
+    });
     let result = match result {
         Err(RunError::Output(error)) => Err(RunError::Output(error)),
         // The error of a command matters more than a reader that has left.
@@ -100,11 +111,22 @@ pub(crate) fn run(
         finished?;
         return Err(interrupted.into());
     }
+    if alarm.cause().is_some() {
+        // The script has ended early because of this.
+        return finished;
+    }
     let result = match result {
         Err(RunError::Output(error)) => Err(OutputError(error).into()),
         result => result.with_context(|| file.display().to_string()),
     };
-    let result = result.map(|open| warn_about(file, open_warning(&script, &open).as_slice()));
+    let result = result.and_then(|unanswered| {
+        if is_lasting {
+            return check_answered(&unanswered).with_context(|| file.display().to_string());
+        }
+        // A new cluster ends with the script, whose subject may be a proposal that hangs.
+        warn_about(file, open_warning(&script, &unanswered.open).as_slice());
+        Ok(())
+    });
     let errors = [result, finished, verdict].into_iter().filter_map(Result::err);
     let all =
         errors.reduce(|one, other| anyhow!("{}; {}", error_message(&one), error_message(&other)));
@@ -131,6 +153,20 @@ fn parse(text: &str) -> Result<Script, ScriptError> {
         error
     })
 }
+
+/// Fails if a proposal has no outcome.
+fn check_answered(Unanswered { open, failed }: &Unanswered) -> anyhow::Result<()> {
+    let Some(first) = open.first().or(failed.first()) else { return Ok(()) };
+    let count = open.len() + failed.len();
+    let others = if count > 1 { ", ..." } else { "" };
+    bail!(
+        "{} got no answer ({first}{others}); a write may still take effect, so read its key",
+        counted(count, "proposal")
+    )
+}
+
+/// How long a script waits at its end for answers from a store that outlasts it.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the warning about the proposals that are open at the end of a script.
 fn open_warning(script: &Script, open: &[Operation]) -> Option<String> {
@@ -170,13 +206,15 @@ fn report(checker: &mut RunChecker) -> anyhow::Result<()> {
     checker.finish();
     let (complete, violations) = (checker.complete(), checker.violations());
     let mut lines: Vec<_> = violations.iter().map(|it| format!("step {}: {it}", it.at)).collect();
+    let mut unchecked = complete.undecided().to_vec();
     if complete.skipped_from().is_some() {
         let reason = "the replicas have taken steps that this run has not seen";
-        lines.push(format!("not checked: executions and answers, because {reason}"));
+        unchecked.push(format!("executions and answers, because {reason}"));
+    } else if complete.has_long_history() {
+        unchecked.push("linearizability, because the run has too many requests".to_owned());
     }
-    lines.extend(complete.undecided().iter().map(|history| format!("not checked: {history}")));
-    let (last, result) =
-        verdict(complete.steps(), violations.len(), !complete.undecided().is_empty());
+    lines.extend(unchecked.iter().map(|part| format!("not checked: {part}")));
+    let (last, result) = verdict(complete.steps(), violations.len(), !unchecked.is_empty());
     lines.extend(last);
     writeln!(streams::stderr(), "{}", lines.join("\n")).ok();
     result
@@ -190,9 +228,7 @@ fn verdict(
 ) -> (Option<String>, anyhow::Result<()>) {
     let steps = counted(steps, "step");
     match violations {
-        0 if is_undecided => {
-            (Some(format!("{steps}, linearizability undecided")), Err(Undecided.into()))
-        }
+        0 if is_undecided => (Some(format!("{steps}, undecided")), Err(Undecided.into())),
         0 => (Some(format!("{steps}, no violation")), Ok(())),
         count => (None, Err(anyhow!("the run has {}", counted(count, "violation")))),
     }
@@ -240,7 +276,7 @@ mod tests {
     fn an_undecided_search_is_no_success() {
         for (violations, is_undecided, line, status) in [
             (0, false, Some("5 steps, no violation"), 0),
-            (0, true, Some("5 steps, linearizability undecided"), 3),
+            (0, true, Some("5 steps, undecided"), 3),
             (1, true, None, 1),
         ] {
             let (last, result) = verdict(5, violations, is_undecided);

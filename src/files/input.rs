@@ -10,7 +10,7 @@ use rustix::event::PollFlags;
 use crate::files::claims::note_input;
 use crate::files::error::ReadError;
 use crate::files::kind::FileKind;
-use crate::files::streams;
+use crate::files::{diagnosis, streams};
 use epaxos_core::observe::count::size;
 
 /// The maximum length of a line of a trace, in bytes.
@@ -73,6 +73,9 @@ pub(crate) fn read_text(path: &Path, kind: FileKind) -> Result<String, ReadError
     let text = valid.split('\0').next().unwrap_or_default();
     if text.len() == bytes.len() {
         return Ok(text.to_owned());
+    }
+    if let Some(reason) = diagnosis::compression(&bytes) {
+        return Err(ReadError::unreadable(path, io::Error::other(reason)));
     }
     let last_line = text.rsplit('\n').next().unwrap_or_default();
     Err(ReadError::NotText {

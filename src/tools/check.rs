@@ -25,7 +25,7 @@ pub struct CheckReport {
     pub events: u64,
     /// The number of committed instances.
     pub decided: u64,
-    /// The checked properties. Omits a property if the trace does not show whether it holds.
+    /// The properties that are known to hold, or to be violated.
     pub properties: Vec<Property>,
     /// The violations, in order of detection.
     pub violations: Vec<Violation>,
@@ -37,8 +37,8 @@ pub struct CheckReport {
     pub history: ClientHistory,
     /// The verdict on the calls of each key.
     pub verdicts: Vec<KeyVerdict>,
-    /// Whether a search for a linear order has used up its budget without a result.
-    pub has_undecided: bool,
+    /// The properties without a violation that were not checked completely.
+    pub undecided: Vec<Property>,
 }
 
 /// An error that prevents the check of a trace.
@@ -87,33 +87,31 @@ pub fn check(mut trace: impl BufRead) -> Result<CheckReport, CheckError> {
     }
     let cut_off = cut_off.map(|(line, _)| format!("line {line} is cut off"));
     let events = recording.events();
-    let Finished { checker, unchecked } = recording.finish().ok_or(CheckError::Empty)?;
-    let has_gap = checker.skipped_from().is_some();
-    let is_undecided = |property: &Property| {
-        *property == Property::Linearizability && !checker.undecided().is_empty()
-    };
-    let shows = |property: &Property| {
-        let shown = !has_gap || !CHECKED_AT_END.contains(property);
-        checker.guarantees(*property) && shown && !is_undecided(property)
-    };
-    let history =
-        checker.client_history().filter(|_| shows(&Property::Linearizability)).unwrap_or_default();
+    let Finished { checker, unchecked, mut undecided } =
+        recording.finish().ok_or(CheckError::Empty)?;
+    if cut_off.is_some() {
+        undecided = Property::ALL.into_iter().filter(|own| checker.guarantees(*own)).collect();
+    }
+    undecided.retain(|own| checker.violations().iter().all(|found| found.property != *own));
+    let shows =
+        |property: &Property| checker.guarantees(*property) && !undecided.contains(property);
+    let properties = Property::ALL.into_iter().filter(shows).collect();
+    let has_history = checker.guarantees(Property::Linearizability)
+        && checker.skipped_from().is_none()
+        && checker.undecided().is_empty();
+    let history = if has_history { checker.client_history() } else { None }.unwrap_or_default();
     Ok(CheckReport {
         verdicts: history.verdicts(),
-        has_undecided: !checker.undecided().is_empty(),
+        undecided,
         history,
         events,
         decided: checker.decided(),
-        properties: Property::ALL.into_iter().filter(shows).collect(),
+        properties,
         violations: checker.violations().to_vec(),
         skipped_from: checker.skipped_from(),
         unchecked: cut_off.into_iter().chain(unchecked).collect(),
     })
 }
-
-/// The properties that need the end of the run.
-const CHECKED_AT_END: [Property; 3] =
-    [Property::Convergence, Property::Progress, Property::Linearizability];
 
 impl CheckReport {
     /// Checks a history of clients in which every key has the value `initial` at first.
@@ -130,7 +128,11 @@ impl CheckReport {
         let unchecked = with(OrderVerdict::Undecided).map(|KeyVerdict { key, .. }| {
             format!("the operations on {key}: the search for their order exceeded its budget")
         });
-        let unchecked: Vec<_> = unchecked.collect();
+        let mut unchecked: Vec<_> = unchecked.collect();
+        // A history without calls has only some that have certainly failed.
+        if !history.calls.is_empty() && history.calls.iter().all(|own| own.call.answer.is_none()) {
+            unchecked.push("the answers: no call has completed with ok".to_owned());
+        }
         let is_decided = unchecked.is_empty() || !violations.is_empty();
         Self {
             events: history.calls.iter().map(|it| 1 + u64::from(it.call.answer.is_some())).sum(),
@@ -138,7 +140,7 @@ impl CheckReport {
             properties: Vec::from_iter(is_decided.then_some(property)),
             violations,
             skipped_from: None,
-            has_undecided: !unchecked.is_empty(),
+            undecided: Vec::from_iter((!is_decided).then_some(property)),
             unchecked,
             history,
             verdicts,
@@ -197,7 +199,8 @@ impl CheckReport {
     pub fn to_text(&self) -> String {
         let (events, decided) = (counted(self.events, "event"), counted(self.decided, "instance"));
         // A history of clients has no instances.
-        let has_instances = self.properties.contains(&Property::Agreement);
+        let has_instances =
+            self.properties.iter().chain(&self.undecided).any(|own| *own == Property::Agreement);
         let mut text = if has_instances {
             format!("{events}, {decided} decided\n")
         } else {
@@ -208,8 +211,8 @@ impl CheckReport {
             let sign = if holds { "ok  " } else { "FAIL" };
             writeln!(text, "{sign} {property:<16} {}", property.summary()).expect("infallible");
         }
-        if self.has_undecided && !self.properties.contains(&Property::Linearizability) {
-            writeln!(text, "?    {:<16} undecided", Property::Linearizability).expect("infallible");
+        for property in &self.undecided {
+            writeln!(text, "?    {property:<16} undecided").expect("infallible");
         }
         for finding in self.findings() {
             writeln!(text, "{finding}").expect("infallible");
@@ -238,7 +241,7 @@ impl CheckReport {
             "violations": violations.collect::<Vec<_>>(),
             "blind_since": self.skipped_from,
             "unchecked": self.unchecked,
-            "undecided": self.has_undecided,
+            "undecided": !self.undecided.is_empty(),
         })
     }
 }

@@ -44,10 +44,10 @@ pub fn read(text: &str) -> Result<ClientHistory, String> {
 /// Reads a history of registers that have the value `initial` at first.
 pub(crate) fn read_from(text: &str, initial: Option<&Value>) -> Result<ClientHistory, String> {
     let entries = entries::read(text)?;
-    if entries.is_empty() {
+    let of_clients: Vec<_> = entries.iter().filter(|entry| entry.process.is_some()).collect();
+    if of_clients.is_empty() {
         return Err("the history contains no operation, so nothing to check".to_owned());
     }
-    let of_clients: Vec<_> = entries.iter().filter(|entry| entry.process.is_some()).collect();
     model::ensure_registers(&of_clients, initial.is_some())?;
     let mut reader =
         Reader { has_keys_in_values: model::has_keys_in_values(&of_clients), ..Reader::default() };

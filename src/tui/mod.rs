@@ -29,6 +29,7 @@ pub(crate) mod visit;
 
 mod asciicast;
 mod demo;
+mod ending;
 mod log;
 mod options;
 mod pacing;
@@ -44,6 +45,7 @@ use ratatui::crossterm::event::Event;
 use rustix::io::Errno;
 use tokio_util::sync::CancellationToken;
 
+use crate::files::alarm::Alarm;
 use crate::files::streams;
 use crate::tui::asciicast::Asciicast;
 use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
@@ -64,6 +66,7 @@ use epaxos_screens::picture;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::theme::Theme;
 
+pub use crate::tui::ending::Ending;
 pub(crate) use crate::tui::log::log_layer;
 pub use crate::tui::log::log_pane;
 pub use crate::tui::options::MonitorOptions;
@@ -78,7 +81,7 @@ pub fn show(
     link: ClusterLink,
     setup: impl FnOnce(App) -> App,
     host: Option<&mut dyn ClusterHost>,
-) -> io::Result<App> {
+) -> io::Result<Ending> {
     let runtime = tokio::runtime::Handle::current();
     let (visit, mut app) = Visit::begin(&mut options, link.config.clone());
     app.context.settings.starts_clusters = host.is_some();
@@ -110,7 +113,7 @@ pub fn show(
     let workers = Workers::new();
     link.backlog.set_limit(BACKLOG_MAX);
     let start = Instant::now();
-    let MonitorOptions { rerun, ended, .. } = options;
+    let MonitorOptions { rerun, ended, alarm, .. } = options;
     let cast = options.screen_recording.map(|file| Asciicast::new(file, screen.size()));
     let mut monitor = Monitor {
         first_theme: app.context.theme(),
@@ -124,19 +127,16 @@ pub fn show(
         visit,
         signals,
         ended,
+        alarm: Some(alarm),
+        failures: Vec::new(),
         workers,
         start,
         rerun,
     };
     // A panic continues after the run and the history are saved.
     let ended = catch_unwind(AssertUnwindSafe(|| runtime.block_on(monitor.run())));
-    let chosen = Some(monitor.app.context.theme()).filter(|theme| *theme != monitor.first_theme);
-    // The terminal may have closed.
-    match monitor.visit.end(&mut monitor.app, chosen) {
-        Ok(saved) => saved.and_then(|sentence| writeln!(streams::stdout(), "{sentence}").ok()),
-        Err(error) => writeln!(streams::stderr(), "epaxos-tui: {error:#}").ok(),
-    };
-    ended.unwrap_or_else(|panic| resume_unwind(panic)).map(|()| monitor.app)
+    let ending = monitor.end();
+    ended.unwrap_or_else(|panic| resume_unwind(panic)).map(|()| ending)
 }
 
 struct Monitor<'a> {
@@ -154,6 +154,10 @@ struct Monitor<'a> {
     visit: Visit,
     signals: Signals,
     ended: CancellationToken,
+    /// `None` once the user knows of it.
+    alarm: Option<Alarm>,
+    /// The files that have stayed incomplete, each with the cause.
+    failures: Vec<String>,
     workers: Workers,
     start: Instant,
     rerun: RerunFn,
@@ -169,6 +173,38 @@ impl Monitor<'_> {
         ended
     }
 
+    /// Saves the run, and finishes the files that the user has asked for.
+    fn end(mut self) -> Ending {
+        // The terminal may have closed.
+        let say = |sentence: &str| _ = writeln!(streams::stdout(), "{sentence}");
+        let chosen = Some(self.app.context.theme()).filter(|theme| *theme != self.first_theme);
+        match self.visit.end(&mut self.app, chosen) {
+            Ok(saved) => saved.iter().for_each(|sentence| say(sentence)),
+            Err(error) => self.failures.push(format!("{error:#}")),
+        }
+        if self.workers.is_writing() {
+            say("Finishing a file; Ctrl-C twice gives it up.");
+        }
+        for result in self.workers.finish_files() {
+            match result {
+                Ok(sentence) => say(&sentence),
+                Err(sentence) => self.failures.push(sentence),
+            }
+        }
+        Ending { app: self.app, failures: self.failures }
+    }
+
+    /// Opens a window if a file of the run can no longer be written. The next answer would replace a message.
+    fn show_alarm(&mut self) {
+        if let Some(alarm) = self.alarm.take_if(|alarm| alarm.cause().is_some()) {
+            let cause = alarm.cause().unwrap_or_default().to_owned();
+            let lines = vec![cause, "The run goes on, but this file ends here.".to_owned()];
+            self.app.context.feedback.output = Some(("write error".to_owned(), lines));
+            self.app.context.notify("a file of this run is incomplete", Severity::Bad);
+            self.app.settle();
+        }
+    }
+
     /// Returns the app on the screen.
     fn shown(&self) -> &App {
         self.demo.as_ref().map_or(&self.app, |demo| &demo.app)
@@ -179,7 +215,9 @@ impl Monitor<'_> {
         if let Some((cast, picture)) = self.cast.as_mut().zip(picture)
             && let Err(error) = cast.record(self.start.elapsed(), picture)
         {
-            self.app.context.notify(format!("--record-screen has stopped: {error}"), Severity::Bad);
+            let sentence = format!("--record-screen has stopped: {error}");
+            self.app.context.notify(sentence.clone(), Severity::Bad);
+            self.failures.push(sentence);
             self.cast = None;
         }
         self.screen.draw(self.demo.as_ref().map_or(&self.app, |demo| &demo.app))
@@ -273,6 +311,7 @@ impl Monitor<'_> {
         }
         if let ScreenEvent::Tick(_) = event {
             tui_logger::move_events();
+            self.show_alarm();
         }
         let processed = weight(&event);
         self.app.context.clock = Some(self.start.elapsed());

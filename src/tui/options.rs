@@ -2,6 +2,7 @@
 
 use tokio_util::sync::CancellationToken;
 
+use crate::files::alarm::Alarm;
 use crate::files::output::OutputStream;
 use crate::tui::state_folder::StateFolder;
 use epaxos_core::timeline::tree::RunTree;
@@ -44,6 +45,8 @@ pub struct MonitorOptions {
     pub rerun: RerunFn,
     /// Cancelled when the process must exit.
     pub ended: CancellationToken,
+    /// Tells that a file such as that of `--record` can no longer be written.
+    pub alarm: Alarm,
 }
 
 /// What the monitor does first.
@@ -81,6 +84,7 @@ impl Default for MonitorOptions {
             keys,
             rerun,
             ended,
+            alarm: Alarm::default(),
         }
     }
 }

@@ -9,12 +9,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use futures::executor::block_on;
 use ratatui::buffer::Buffer;
 use tokio::sync::mpsc;
 
 use crate::files::output::{Claim, IfExists, WriteError, write_numbered};
 use crate::tui::RerunFn;
-use crate::tui::clipboard::{copy_with_tool, osc52};
+use crate::tui::clipboard::{copy_request, copy_with_tool};
 use epaxos_core::observe::count::counted;
 use epaxos_core::sim::SLOW_BUILD;
 use epaxos_core::timeline::branch_format::token;
@@ -40,6 +41,8 @@ pub(super) struct WorkerResult {
     /// The outcome of a schedule search, or the reason why it failed. The flag identifies the
     /// search and tells whether it was cancelled.
     pub search: Option<(Arc<AtomicBool>, Result<SearchOutcome, String>)>,
+    /// Whether the worker was to write a file.
+    is_of_file: bool,
 }
 
 impl WorkerResult {
@@ -48,7 +51,14 @@ impl WorkerResult {
             Ok(message) => (message, Severity::Good),
             Err(message) => (message, Severity::Bad),
         };
-        Self { message, severity, escape_sequence: None, output: None, search: None }
+        Self {
+            message,
+            severity,
+            escape_sequence: None,
+            output: None,
+            search: None,
+            is_of_file: false,
+        }
     }
 }
 
@@ -56,31 +66,69 @@ impl WorkerResult {
 pub(super) struct Workers {
     sender: mpsc::UnboundedSender<WorkerResult>,
     receiver: mpsc::UnboundedReceiver<WorkerResult>,
+    /// The number of files whose results are still to come.
+    files: usize,
 }
 
 impl Workers {
     pub(crate) fn new() -> Self {
         let (sender, receiver) = mpsc::unbounded_channel();
-        Self { sender, receiver }
+        Self { sender, receiver, files: 0 }
     }
 
     /// Waits for the next result.
     pub(crate) async fn next(&mut self) -> WorkerResult {
         match self.receiver.recv().await {
-            Some(result) => result,
+            Some(result) => {
+                self.files -= usize::from(result.is_of_file);
+                result
+            }
             None => std::future::pending().await,
         }
     }
 
+    /// Whether a file has no result yet.
+    pub(super) fn is_writing(&self) -> bool {
+        self.files > 0
+    }
+
+    /// Waits for the files that have no result yet. Returns a sentence about each.
+    pub(super) fn finish_files(mut self) -> Vec<Result<String, String>> {
+        let mut results = Vec::new();
+        while self.is_writing() {
+            let WorkerResult { message, severity, is_of_file, .. } = block_on(self.next());
+            if is_of_file {
+                results.push(if severity == Severity::Bad { Err(message) } else { Ok(message) });
+            }
+        }
+        results
+    }
+
     fn start(&self, job: impl FnOnce() -> WorkerResult + Send + 'static) {
+        self.spawn(false, job);
+    }
+
+    /// Starts a job that the end of the monitor waits for.
+    fn start_file(&mut self, job: impl FnOnce() -> Result<String, String> + Send + 'static) {
+        self.files += 1;
+        self.spawn(true, move || {
+            // Without a result, the end would wait forever.
+            let result = catch_unwind(AssertUnwindSafe(job));
+            WorkerResult::new(
+                result.unwrap_or_else(|_| Err("a defect has ended the export".into())),
+            )
+        });
+    }
+
+    fn spawn(&self, is_of_file: bool, job: impl FnOnce() -> WorkerResult + Send + 'static) {
         let results = self.sender.clone();
         let started = thread::Builder::new().name("worker".to_owned()).spawn(move || {
             // This fails if the monitor has exited in the meantime.
-            results.send(job()).ok();
+            results.send(WorkerResult { is_of_file, ..job() }).ok();
         });
         if let Err(error) = started {
             let failed = WorkerResult::new(Err(format!("cannot start a thread: {error}")));
-            self.sender.send(failed).ok();
+            self.sender.send(WorkerResult { is_of_file, ..failed }).ok();
         }
     }
 
@@ -91,11 +139,11 @@ impl Workers {
 
     /// Writes the text of an export to its file.
     pub(crate) fn export(
-        &self,
+        &mut self,
         target: Export,
         job: Box<dyn FnOnce() -> Result<String, String> + Send>,
     ) {
-        self.start(move || WorkerResult::new(job().and_then(|text| write_export(&target, &text))));
+        self.start_file(move || job().and_then(|text| write_export(&target, &text)));
     }
 
     /// Copies the main branch of a run as a token, and shows the token.
@@ -157,8 +205,8 @@ impl Workers {
     }
 
     /// Saves a picture of the screen.
-    pub(crate) fn save(&self, target: Save, screen: Buffer, theme: Theme) {
-        self.start(move || WorkerResult::new(save(&target, &screen, theme)));
+    pub(crate) fn save(&mut self, target: Save, screen: Buffer, theme: Theme) {
+        self.start_file(move || save(&target, &screen, theme));
     }
 }
 
@@ -170,8 +218,8 @@ fn copy(text: &str) -> WorkerResult {
     if let Some(tool) = copy_with_tool(text) {
         return WorkerResult::new(Ok(format!("{copied} with {tool}")));
     }
-    if let Some(sequence) = osc52(text) {
-        let message = format!("{copied} with OSC 52, if the terminal supports it");
+    if let Some(sequence) = copy_request(text) {
+        let message = format!("asked the terminal to copy {lines}; it needs OSC 52 for that");
         let result = WorkerResult::new(Ok(message));
         return WorkerResult { escape_sequence: Some(sequence), ..result };
     }

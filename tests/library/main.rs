@@ -20,6 +20,7 @@ mod load;
 mod mutations;
 mod paced;
 mod recorded_traces;
+mod refusals;
 mod released;
 mod schedules;
 mod search;

@@ -330,7 +330,7 @@ fn only_the_format_is_checked_after_skipped_steps() {
     }
     let report = check_valid(&lines.join("\n"));
     assert_eq!(report.skipped_from, Some(half as u64));
-    assert_eq!(report.properties.len(), 15, "three properties need the complete run");
+    assert_eq!((report.properties.len(), report.undecided.len()), (0, 18));
     assert!(report.unchecked[0].starts_with(&format!("events from {half} on")), "{report:?}");
     let last = lines.pop().expect("there are lines").replace("\"event\"", "\"evnt\"");
     lines.push(last);

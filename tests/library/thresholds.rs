@@ -57,6 +57,10 @@ const FIXED: &[(&str, &[&str])] = &[
         "it limits watches, which change no step",
         &["WATCHES_MAX", "BACKLOG_MAX", "BACKLOGS_MAX", "CHANGE_WEIGHT"],
     ),
+    (
+        "it limits pinned lists, which change no step",
+        &["LISTS_MAX", "PRESERVED_BYTES_MAX", "ENTRY_BYTES"],
+    ),
     ("it divides a backup, which changes no step; a property test varies it", &["PART_BYTES"]),
     (
         "it only divides requests among instances, and runs group them at random",

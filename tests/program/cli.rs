@@ -336,9 +336,9 @@ fn check_accepts_a_correct_run() {
             .args(["check", "-"])
             .write_stdin([&prefix, end].concat())
             .assert()
-            .success()
-            .stdout(contains("is cut off\n").and(contains("FAIL").not()))
-            .stderr("");
+            .code(3)
+            .stdout(contains("is cut off\n").and(contains("FAIL").not()).and(contains("ok ").not()))
+            .stderr(contains("undecided"));
     }
     // An incomplete line in the middle of the file is an error.
     let damaged = [&prefix, &b"\n"[..], &trace].concat();

@@ -1,8 +1,9 @@
-//! Default settings lose no data, let nobody in, and agree with the tools around the program.
+//! Default settings lose no data, let nobody in, report no wrong result, and agree with the tools around the program.
 
 mod access;
 mod data;
 mod outside;
+mod results;
 
 use std::process::Command;
 

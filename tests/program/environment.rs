@@ -17,6 +17,7 @@ use crate::broken;
 use crate::support::mutations;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::RUNTIME;
+use crate::support::processes::in_shell;
 use crate::support::processes::{Process, program_path};
 use crate::support::waiting::wait_briefly;
 
@@ -126,7 +127,8 @@ fn a_replica_prints_its_counters_after_any_signal() {
         cluster.wait_until_listening(0);
         cluster.send_invalid_request();
         replica.signal(signal);
-        assert_eq!(replica.wait_for_end().code(), Some(0), "{signal:?}");
+        let status = if signal == Signal::INT { 130 } else { 0 };
+        assert_eq!(in_shell(replica.wait_for_end()), Some(status), "{signal:?}");
         let counters = counters(&replica.stdout());
         assert_eq!(counters["replica"], "R0");
         assert_eq!(counters["rejected"], 1);
@@ -271,7 +273,7 @@ fn long_graded_replicas_end_with_the_grader_however_it_ends() {
         (Signal::INT, Some(130)),
         (Signal::QUIT, Some(131)),
         (Signal::TERM, Some(143)),
-        (Signal::KILL, None),
+        (Signal::KILL, Some(137)),
     ] {
         let cluster = ProcessCluster::stopped(3);
         // The start command also starts a second process, which must end too.
@@ -298,7 +300,7 @@ fn long_graded_replicas_end_with_the_grader_however_it_ends() {
         // If a replica receives a signal during its start, grading may end by itself.
         (0..3).for_each(|id| cluster.wait_until_listening(id));
         grader.signal(signal);
-        let exit = wait_briefly("the end", || grader.child.try_wait().unwrap()).code();
+        let exit = in_shell(wait_briefly("the end", || grader.child.try_wait().unwrap()));
         assert_eq!(exit, code, "{signal:?}: {}", grader.stderr());
         wait_briefly("all started processes have ended", || {
             let left = processes_with(&folder).len() + processes_with(&sleeping).len();

@@ -4,6 +4,7 @@
 #![expect(clippy::disallowed_methods, reason = "waits for processes")]
 
 use std::fs;
+use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::thread;
@@ -15,7 +16,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::support::ports::Ports;
-use crate::support::processes::{self, Process, program_path};
+use crate::support::processes::{self, Process, in_shell, program_path};
 use crate::support::terminal::Terminal;
 use crate::support::waiting::{SHORT_TIMEOUT, wait_briefly};
 
@@ -98,7 +99,9 @@ fn an_interrupted_script_leaves_complete_files() {
         // A second signal must not do any harm.
         process.signal(signal);
         let (exit, output, stderr) = process.end();
-        assert_eq!(exit.code(), Some(status), "{signal:?}: {stderr}");
+        assert_eq!(in_shell(exit), Some(status), "{signal:?}: {stderr}");
+        // Only this ends the loop of a shell. SIGQUIT would dump a core.
+        assert_eq!(exit.signal().is_some(), signal != Signal::QUIT);
         assert_eq!(stderr, "");
         assert!(output.lines().last().unwrap().contains("\"event\":\"end\""), "{output}");
         files.check(1);
@@ -124,12 +127,12 @@ fn a_signal_during_the_start_leaves_no_incomplete_file() {
         thread::sleep(delay);
         process.signal(Signal::TERM);
         let (exit, _, stderr) = process.end();
-        if exit.code().is_some() {
-            assert_eq!(exit.code(), Some(143), "{stderr}");
+        assert_eq!(in_shell(exit), Some(143), "{stderr}");
+        if files.read("trace") == "precious" {
+            assert!(!files.path("record").exists() && !files.path("metrics").exists());
+        } else {
             files.check(0);
             handled += 1;
-        } else {
-            assert_eq!(files.read("trace"), "precious");
         }
         delay += Duration::from_millis(6) + delay / 16;
     }
@@ -220,7 +223,7 @@ fn long_an_interrupted_simulation_reports_its_progress() {
         thread::sleep(Duration::from_secs(1));
         process.signal(Signal::INT);
         let (exit, output, stderr) = process.end();
-        assert_eq!((exit.code(), stderr), (Some(130), processes::advice_of_sim()), "{output}");
+        assert_eq!((in_shell(exit), stderr), (Some(130), processes::advice_of_sim()), "{output}");
         if json {
             let output: Value = serde_json::from_str(&output).expect("an object");
             assert_eq!(
@@ -249,7 +252,7 @@ fn long_an_interrupted_benchmark_prints_its_results_so_far() {
         thread::sleep(Duration::from_secs(2));
         process.signal(Signal::INT);
         let (exit, output, stderr) = process.end();
-        assert_eq!((exit.code(), stderr.as_str()), (Some(130), ""), "{output}");
+        assert_eq!((in_shell(exit), stderr.as_str()), (Some(130), ""), "{output}");
         if json {
             let output: Value = serde_json::from_str(&output).expect("an object");
             assert_eq!(output["interrupted"], true);
@@ -267,7 +270,7 @@ fn long_an_interrupted_benchmark_prints_its_results_so_far() {
     thread::sleep(Duration::from_secs(1));
     process.signal(Signal::TERM);
     let (exit, output, stderr) = process.end();
-    assert_eq!((exit.code(), output.as_str()), (Some(143), ""));
+    assert_eq!((in_shell(exit), output.as_str()), (Some(143), ""));
     assert_eq!(stderr, "epaxos-tui: interrupted before the first result\n");
 }
 

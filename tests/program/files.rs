@@ -165,7 +165,7 @@ fn a_full_disk_causes_an_error_and_other_files_are_still_written() {
     let arguments = [&["run", "script", "--replicas", "3"][..], &outputs, &more].concat();
     let (status, out, error) = run(&folder, &arguments);
     assert_eq!(status, Some(1), "{error}");
-    assert!(out.contains("put x 1 = ok"), "{out}");
+    assert!(!out.contains("put x 1 = ok"), "the run has not stopped at once: {out}");
     let reason = "No space left on device (os error 28)";
     assert_eq!(error.matches(&format!("cannot write /dev/full: {reason}")).count(), 3, "{error}");
     assert!(error.contains(&format!("cannot write full: {reason}")), "{error}");

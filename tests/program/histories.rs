@@ -146,7 +146,13 @@ fn logs_are_read_with_every_prefix() {
 #[test]
 fn a_history_without_any_effect_is_linearizable() {
     check(&sequence(&[["cas", "[1 2]", "[1 2]"]]).replace(":ok", ":fail")).success();
-    check("[{:process :nemesis :type :info :f :kill}]").success();
+}
+
+#[test]
+fn a_history_without_a_completed_call_confirms_nothing() {
+    let unanswered = sequence(&[["write", "1", "1"]]).replace(":ok", ":info");
+    check(&unanswered).code(3).stdout(contains("?    linearizability  undecided\nnot checked: "));
+    check("[{:process :nemesis :type :info :f :kill}]").code(1).stderr(contains("no operation"));
 }
 
 #[test]

@@ -75,7 +75,7 @@ fn a_doubtful_line_runs_with_a_warning_in_each_front_end() {
 
     fs::write(folder.path().join("a.lesson"), "# A\n## B\nText.\n> get x;\n").unwrap();
     run(folder.path(), "learn --check a.lesson")
-        .success()
+        .code(1)
         .stderr(contains(format!("a.lesson: line 4: {warning}")));
 }
 

@@ -4,7 +4,7 @@ use std::fs;
 
 use assert_cmd::Command;
 use predicates::prelude::PredicateBooleanExt;
-use predicates::str::{contains, ends_with};
+use predicates::str::contains;
 use serde_json::{Value, json};
 
 use crate::support::processes::program_path;
@@ -51,9 +51,9 @@ fn a_correct_run_passes_its_check_and_is_recorded() {
 
     // The second run continues from a stored state.
     run("run - --replicas 3 --check --data data").success();
-    run("run - --replicas 3 --check --data data")
-        .success()
-        .stderr(contains("not checked: executions and answers").and(ends_with(", no violation\n")));
+    run("run - --replicas 3 --check --data data").code(3).stderr(
+        contains("not checked: executions and answers").and(contains("steps, undecided\n")),
+    );
 }
 
 #[test]

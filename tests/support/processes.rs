@@ -5,6 +5,7 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::io::{BufRead, BufReader, Read};
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Arc, LazyLock, Mutex};
@@ -21,6 +22,11 @@ use super::waiting::{SHORT_TIMEOUT, TIMEOUT, wait_for, wait_within};
 
 /// The runtime of the clients that call processes.
 pub static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().expect("a runtime"));
+
+/// Returns the status that a shell reports: 128 and the number of the signal, if one has ended the process.
+pub fn in_shell(status: ExitStatus) -> Option<i32> {
+    status.code().or(status.signal().map(|signal| 128 + signal))
+}
 
 /// Returns the path of the program, and applies the [`limits`] to the test that will wait for it.
 pub fn program_path() -> &'static str {

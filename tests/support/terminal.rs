@@ -139,10 +139,13 @@ impl Terminal {
         send(self.child.process_id().expect("the program runs"), signal);
     }
 
-    /// Waits for the end of the program, and returns its exit status.
+    /// Waits for the end of the program, and returns its exit status as a shell reports it.
     pub fn status(&mut self) -> u32 {
-        wait_within(self.timeout, "the program ends", || self.child.try_wait().expect("a status"))
-            .exit_code()
+        let child: &mut dyn Child = &mut *self.child;
+        let child = child.downcast_mut::<std::process::Child>().expect("a process of the system");
+        let status =
+            wait_within(self.timeout, "the program ends", || child.try_wait().expect("a status"));
+        super::processes::in_shell(status).expect("a status or a signal").cast_unsigned()
     }
 }
 

@@ -7,6 +7,7 @@ use clap::{Args, ValueEnum, ValueHint};
 
 use crate::cli::arguments::behaviour::Behaviour;
 use crate::cli::arguments::known::{KnownValues, SIZES, parse_cluster_size};
+use crate::cli::arguments::outputs::file_of;
 use crate::cli::arguments::tls::TlsArguments;
 
 /// The arguments of `bench`.
@@ -74,7 +75,7 @@ pub(crate) struct BenchArguments {
     #[arg(long = "virtual", requires = "topology", conflicts_with_all = ["data", "count", "batch", "call"], help_heading = "Measurement")]
     pub virtual_time: bool,
     /// Draw the result in FILE, as SVG
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = file_of("svg"))]
     pub plot: Option<PathBuf>,
     /// Print the result as one JSON object
     #[arg(long)]

@@ -4,24 +4,24 @@ use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
-use clap::builder::{OsStringValueParser, TypedValueParser};
+use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 
 use crate::cli::arguments::known::{EXPORTS, KnownValues};
-use epaxos_core::export::{Format, UnknownFormat};
+use epaxos_core::export::{Format, UnknownFormat, check_file_name};
 use epaxos_core::timeline::branch_format::BranchFormat;
 
 /// The output files of a run.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct OutputArguments {
     /// Record the run in a new FILE for 'epaxos-tui replay'
-    #[arg(long, value_name = "FILE", help_heading = "Recording")]
+    #[arg(long, value_name = "FILE", help_heading = "Recording", value_parser = file_of("jsonl"))]
     pub record: Option<PathBuf>,
     /// Write the trace to FILE during the run, one JSON object per line
-    #[arg(long, value_name = "FILE", help_heading = "Recording")]
+    #[arg(long, value_name = "FILE", help_heading = "Recording", value_parser = file_of("jsonl"))]
     pub trace: Option<PathBuf>,
     /// Write the counters to FILE at the end of the run, as JSON
-    #[arg(long, value_name = "FILE", help_heading = "Recording")]
+    #[arg(long, value_name = "FILE", help_heading = "Recording", value_parser = file_of("json"))]
     pub metrics: Option<PathBuf>,
     /// Export the run at the end as html, space-time, history, shiviz, mermaid, dot, svg or csv; can be repeated
     #[arg(long, value_name = "FORMAT=FILE", value_parser = KnownValues::new(OsStringValueParser::new().try_map(parse_export), EXPORTS), hide_possible_values = true, value_hint = ValueHint::Other, help_heading = "Recording")]
@@ -56,5 +56,11 @@ pub(crate) fn parse_export(text: OsString) -> Result<ExportArgument, String> {
     if file.is_empty() {
         return Err(expected.to_owned());
     }
+    check_file_name(file.as_ref(), Format::extension(format))?;
     Ok(ExportArgument { format, file: file.into() })
+}
+
+/// Parses the name of an output file in the format with this extension.
+pub(crate) fn file_of(extension: &'static str) -> impl TypedValueParser<Value = PathBuf> {
+    PathBufValueParser::new().try_map(move |file| check_file_name(&file, extension).map(|()| file))
 }

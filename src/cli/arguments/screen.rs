@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Arg, Args, ValueEnum};
 
+use crate::cli::arguments::outputs::file_of;
+
 /// The options of the monitor's screen.
 #[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each one is an independent switch")]
@@ -33,7 +35,7 @@ pub(crate) struct ScreenArguments {
     #[arg(long, conflicts_with = "record_screen", help_heading = "Screen")]
     pub plain: bool,
     /// Record the screen in a new FILE, as an asciicast
-    #[arg(long, value_name = "FILE", help_heading = "Screen")]
+    #[arg(long, value_name = "FILE", help_heading = "Screen", value_parser = file_of("cast"))]
     pub record_screen: Option<PathBuf>,
     /// Read the settings from FILE [default: ~/.config/epaxos-tui/config.toml]
     #[arg(long, value_name = "FILE", help_heading = "Screen")]

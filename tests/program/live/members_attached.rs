@@ -134,9 +134,9 @@ fn a_script_finds_new_replicas_at_the_spare_addresses() {
     std::fs::write(all.folder.path().join("grow"), "resize 5\nsettle").unwrap();
     let run =
         "run grow --attach config.json --replicas 3 --check --record run.rec --trace run.trace";
-    all.command(run).assert().success();
+    all.command(run).assert().code(3);
     all.command("replay run.rec --check").assert().success();
-    all.command("check run.trace").assert().success();
+    all.command("check run.trace").assert().code(3);
     reach(&mut monitor, 1, 5);
 
     perform(&mut monitor, "resize 3");

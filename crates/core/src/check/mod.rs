@@ -228,7 +228,7 @@ impl Checker {
     }
 
     /// Whether clients have made too many requests to search for a linear order.
-    fn has_long_history(&self) -> bool {
+    pub fn has_long_history(&self) -> bool {
         self.history.is_shortened()
     }
 

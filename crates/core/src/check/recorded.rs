@@ -11,13 +11,13 @@ mod notation;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::check::Checker;
 use crate::check::fact::{Fact, Record};
 use crate::check::recorded::first_form::Operations;
 use crate::check::recorded::line::Line;
 use crate::check::recorded::members::Members;
 use crate::check::recorded::messages::Messages;
 use crate::check::recorded::notation::{compares_hidden_value, operations, outcome, request};
+use crate::check::{Checker, Property};
 use crate::observe::schema::FieldType;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Command, Payload, RequestId};
@@ -76,6 +76,8 @@ pub struct Finished {
     pub checker: Checker,
     /// The parts that could not be checked, each with the reason, as one phrase.
     pub unchecked: Vec<String>,
+    /// The properties that the run promises, but the trace cannot confirm.
+    pub undecided: Vec<Property>,
 }
 
 impl Recording {
@@ -153,7 +155,26 @@ impl Recording {
         }
         checker.finish();
         let unchecked = self.unchecked(&checker);
-        Some(Finished { checker, unchecked })
+        let is_undecided = |property: &Property| self.is_undecided(*property, &checker);
+        let undecided = Property::ALL.into_iter().filter(is_undecided).collect();
+        Some(Finished { checker, unchecked, undecided })
+    }
+
+    fn is_undecided(&self, property: Property, checker: &Checker) -> bool {
+        // The first form marks no end.
+        let lacks_steps = self.skipped.is_some() || !self.ended && !self.is_first_form;
+        match property {
+            Property::RealTime | Property::Linearizability if self.answers_early => false,
+            _ if lacks_steps => true,
+            Property::Answers | Property::Convergence => self.hides_values,
+            Property::Linearizability => {
+                self.hides_values
+                    || checker.has_long_history()
+                    || !checker.undecided().is_empty()
+                    || !checker.guarantees(property)
+            }
+            _ => false,
+        }
     }
 
     fn unchecked(&self, checker: &Checker) -> Vec<String> {

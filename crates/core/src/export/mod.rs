@@ -18,6 +18,7 @@ mod components;
 mod csv;
 mod dot;
 mod figure;
+mod file_name;
 mod graph;
 pub mod history;
 pub mod html;
@@ -32,6 +33,8 @@ use std::fmt;
 use strum::{Display, EnumCount, EnumString, IntoStaticStr, VariantArray};
 
 use crate::observe::view::View;
+
+pub use self::file_name::check_file_name;
 
 /// A format of an exported run.
 #[derive(EnumCount, VariantArray, IntoStaticStr, Display, EnumString)]

@@ -9,6 +9,7 @@
 //!
 //! This module has no clock and no I/O; the cluster provides both.
 
+mod burst;
 pub(crate) mod conditions;
 pub mod file;
 pub mod grammar;

@@ -1,10 +1,10 @@
 //! Executes script commands on a cluster.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::control::cluster::{Cluster, ProposedOperation};
 use crate::control::error::ControlError;
-use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
 use crate::control::request::{Request, ScriptResult};
 use crate::explain::question::Question;
@@ -15,6 +15,7 @@ use crate::observe::log::Log;
 use crate::observe::network::NetworkConditions;
 use crate::observe::trace::TraceLine;
 use crate::observe::view::{BreakpointHit, View};
+use crate::script::burst;
 use crate::script::faults::{self, check_rule_count};
 use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
@@ -26,7 +27,7 @@ use crate::script::watch::{Watch, WatchRequest};
 use crate::script::words::{
     BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm,
 };
-use epaxos_protocol::command::{self as epaxos, Operation, RequestId, text};
+use epaxos_protocol::command::{self as epaxos, Operation, Outcome, RequestId, text};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -42,10 +43,24 @@ pub struct Session {
     pub at: ReplicaId,
     /// The proposals without an answer.
     open: BTreeMap<RequestId, Operation>,
+    /// The proposals that have ended without a known outcome.
+    failed: BTreeMap<RequestId, Operation>,
     /// The number of writes in all bursts so far. It is the next value, so all values differ.
     bursts: u64,
     watch: Option<Watch>,
 }
+
+/// The proposals that have no outcome at the end of a session.
+#[derive(Debug)]
+pub struct Unanswered {
+    /// Those that still wait.
+    pub open: Vec<Operation>,
+    /// Those that have ended with an error.
+    pub failed: Vec<Operation>,
+}
+
+/// How often a session that waits looks for answers.
+const ANSWER_POLL: Duration = Duration::from_millis(20);
 
 impl Session {
     /// Executes a command. If an event matches a breakpoint in the meantime, pauses the cluster.
@@ -207,46 +222,16 @@ impl Session {
         self.propose(cluster, at, proposals)
     }
 
-    /// Proposes many writes to the replicas in turn. The result is deterministic, and the writes to
-    /// the shared key are evenly spread.
     fn burst(
         &mut self,
         cluster: &mut impl Cluster,
         count: u32,
         options: &[BurstOption],
     ) -> ScriptResult {
-        let (mut keys, mut percent) = (10, 0);
-        for option in options {
-            match option {
-                BurstOption::Keys(given) => keys = *given,
-                BurstOption::Conflict(given) => percent = *given,
-            }
-        }
-        let view = cluster.view();
-        let members: Vec<_> =
-            view.ids().filter(|id| view.replica(*id).membership.is_member()).collect();
-        let mut proposals = Vec::new();
-        let prefix = cluster.load_generator().map_or("", LoadGenerator::prefix);
-        let mut positions = [0u32; 2];
-        for index in 0..count {
-            let shared = (u64::from(index) + 1) * u64::from(percent) / 100
-                > u64::from(index) * u64::from(percent) / 100;
-            // With a common position, writes to the shared key might always go to the same replica.
-            let position = &mut positions[usize::from(shared)];
-            let key = if shared {
-                format!("{prefix}hot")
-            } else {
-                format!("{prefix}k{}", *position % keys)
-            };
-            let at = *members
-                .get(*position as usize % members.len().max(1))
-                .ok_or("no replica is a member")?;
-            *position += 1;
-            proposals.push((at, Operation::put(&key, &self.bursts.to_string())));
-            self.bursts += 1;
-        }
+        let proposals = burst::proposals(cluster, count, options, self.bursts)?;
         let operations: Vec<_> = proposals.iter().map(|(_, operation)| operation.clone()).collect();
         let requests = cluster.propose_all(proposals)?;
+        self.bursts += u64::from(count);
         self.open.extend(requests.into_iter().zip(operations));
         Ok(vec![])
     }
@@ -329,24 +314,54 @@ impl Session {
         })
     }
 
-    /// Ends the session, and returns the proposals to which no replica has sent an answer.
-    pub fn into_unanswered(mut self, cluster: &mut impl Cluster) -> Vec<Operation> {
-        for answer in cluster.take_answers() {
-            self.open.remove(&answer.request);
-        }
-        for effect in cluster.view().log.iter().flat_map(|entry| &entry.step.effects) {
-            if let Effect::Reply(reply) = effect {
-                self.open.remove(&reply.command.request);
+    /// Lets time pass until no proposal is open, for at most `limit`. A paused cluster stays as it is.
+    pub fn await_answers(&mut self, cluster: &mut impl Cluster, limit: Duration) {
+        for _ in 0..limit.as_millis() / ANSWER_POLL.as_millis() {
+            self.close_answered(cluster);
+            let is_over = self.open.is_empty() || cluster.view().conditions.paused;
+            if is_over || cluster.sleep(ANSWER_POLL).is_err() {
+                break;
             }
         }
-        self.open.into_values().collect()
+    }
+
+    /// Ends the session, and returns the proposals without an outcome.
+    pub fn into_unanswered(mut self, cluster: &mut impl Cluster) -> Unanswered {
+        self.close_answered(cluster);
+        // A reply may still be on its way to the client.
+        for effect in cluster.view().log.iter().flat_map(|entry| &entry.step.effects) {
+            if let Effect::Reply(reply) = effect {
+                self.close(&reply.command.request, Some(&reply.outcome));
+            }
+        }
+        let failed = self.failed.into_values().collect();
+        Unanswered { open: self.open.into_values().collect(), failed }
+    }
+
+    fn close_answered(&mut self, cluster: &mut impl Cluster) {
+        for answer in cluster.take_answers() {
+            self.close(&answer.request, answer.result.as_ref().ok());
+        }
+    }
+
+    /// Records the end of a proposal. Returns its operation if it was open.
+    fn close(&mut self, request: &RequestId, outcome: Option<&Outcome>) -> Option<Operation> {
+        let operation = self.open.remove(request)?;
+        if matches!(outcome, None | Some(Outcome::Unknown)) {
+            self.failed.insert(request.clone(), operation.clone());
+        } else {
+            // This may be a retry.
+            self.failed.remove(request);
+        }
+        Some(operation)
     }
 
     /// Formats the new answers, followed by the open proposals.
     fn answers(&mut self, cluster: &mut impl Cluster) -> Vec<String> {
         let mut lines = Vec::new();
         for answer in cluster.take_answers() {
-            let Some(operation) = self.open.remove(&answer.request) else { continue };
+            let outcome = answer.result.as_ref().ok();
+            let Some(operation) = self.close(&answer.request, outcome) else { continue };
             lines.push(match answer.result {
                 Ok(outcome) => format!("{operation} = {outcome}"),
                 Err(error) if was_received(cluster.view(), &answer.request) => {
@@ -449,10 +464,13 @@ fn act_on<W: Cluster>(
             ids
         }
     };
-    for id in ids {
-        if cluster.flight(id)?.held.is_none() {
+    // A refusal must come before the first change.
+    for id in &ids {
+        if cluster.flight(*id)?.held.is_none() {
             return Err(format!("{id} is not held; use pause or hold first"));
         }
+    }
+    for id in ids {
         act(cluster, id)?;
     }
     Ok(vec![])

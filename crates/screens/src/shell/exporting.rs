@@ -1,8 +1,9 @@
 //! The formats of exported files.
 
 use std::fmt;
+use std::path::Path;
 
-use epaxos_core::export::{Format, UnknownFormat};
+use epaxos_core::export::{Format, UnknownFormat, check_file_name};
 use epaxos_core::timeline::branch_format::BranchFormat;
 
 /// The format of an exported file.
@@ -93,6 +94,9 @@ impl Export {
             return Err(format!("export! {format} needs the name of a file"));
         }
         let file = (!file.is_empty()).then(|| unquoted(file));
+        if let Some(file) = &file {
+            check_file_name(Path::new(file), format.extension())?;
+        }
         Ok(Self { format, file, replace })
     }
 }

@@ -1,0 +1,11 @@
+//! What remains when a monitor has ended.
+
+use epaxos_screens::App;
+
+/// The end of a monitor, with or without a screen.
+pub struct Ending {
+    /// The last state.
+    pub app: App,
+    /// What has failed, and must set the exit status.
+    pub failures: Vec<String>,
+}
