@@ -1,4 +1,4 @@
-"""Grades the replicas of tests/variants: each correct one must pass its parts, and each bug must fail its suite.
+"""Grades tests/variants in the sandbox: each correct one must pass its parts, and each bug must fail its suite.
 
     python3 .ci/variants.py target/debug/epaxos-tui [--jobs N] [--seed S] [--every K | VARIANT...]
 
@@ -64,7 +64,7 @@ def build(program: Path, folder: Path) -> None:
 def grade(program: Path, folder: Path, seed: int, case: Case) -> bool:
     """Prints the result of a case. Returns whether it is the right one."""
     start = f"exec {shlex.quote(str(folder / 'run'))} {{id}} {{config}} {case.variant}"
-    logs = folder / "logs" / case.variant
+    logs = folder.with_name("logs") / case.variant
     began = time.monotonic()
     command = [str(program), "grade", case.suite, "--json", "--seed", str(seed), "--logs", str(logs)]
     done = subprocess.run([*command, "--submission", f"it={start}"], check=False, capture_output=True)
@@ -94,7 +94,7 @@ def main() -> None:
     program = arguments.program.resolve()
     cases = read_cases(arguments.variants, arguments.every)
     with tempfile.TemporaryDirectory() as name, ThreadPoolExecutor(arguments.jobs) as pool:
-        folder = Path(name)
+        folder = Path(name, "lab")
         build(program, folder)
         results = list(pool.map(lambda case: grade(program, folder, arguments.seed, case), cases))
     print(f"{sum(results)} of {len(results)} results are right")

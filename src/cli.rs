@@ -57,7 +57,7 @@ use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::output::{is_closed_pipe, print};
 use crate::files::streams;
-use crate::grade::supervisor;
+use crate::grade::{sandbox, supervisor};
 use crate::tools::simulate::SimulationSearch;
 use epaxos_core::sim::plan::DiskModel;
 use epaxos_protocol::rules::Rules;
@@ -95,6 +95,7 @@ pub fn exit_status(result: anyhow::Result<()>) -> u8 {
             if error.is::<error::Undecided>()
                 || error.is::<error::ComparisonFailed>()
                 || error.is::<error::Degraded>()
+                || error.is::<error::MarksInDoubt>()
             {
                 return 3;
             }
@@ -134,6 +135,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         },
         Some(CliCommand::Bench(arguments)) => bench::run(&arguments),
         Some(CliCommand::Supervise { command }) => supervisor::run(&command),
+        Some(CliCommand::Confine { read, write, command }) => sandbox::run(&read, &write, &command),
         Some(CliCommand::Completions { shell }) => Ok(print(&completions::script(shell))?),
         None if arguments.demo => monitor::demo(&arguments.cluster, &arguments.screen),
         None => monitor::run(&arguments.cluster, &arguments.screen),

@@ -11,6 +11,7 @@ mod item;
 mod mail;
 mod names;
 mod opener;
+mod owners;
 mod room;
 mod sites;
 
@@ -19,9 +20,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 pub(crate) use crate::inbox::class::is_class;
-pub(crate) use crate::inbox::item::{Content, Item, resolved};
-pub(crate) use crate::inbox::names::{is_archive_name, is_document_name, printable, quoted};
+pub(crate) use crate::inbox::item::{Content, Item, listed, resolved};
+pub(crate) use crate::inbox::names::{
+    is_archive_name, is_document_name, is_of_other_machine, printable, quoted,
+};
 pub(crate) use crate::inbox::opener::{Notes, Opener};
+pub(crate) use crate::inbox::owners::Naming;
 pub(crate) use crate::inbox::room::Room;
 
 use crate::inbox::mail::{Head, Sender};
@@ -59,7 +63,7 @@ impl Student {
 pub(crate) const MAY_BE_CLASS: &str = "this counts as one student; if it is the class, name the folder with their files \
                                 (unpack an archive first)";
 
-/// The failure of a command whose inbox [lacks students](Inbox::lacks_students).
+/// The doubt of a command whose inbox [lacks students](Inbox::lacks_students).
 pub(crate) const LACKS_STUDENTS: &str = "a file with the work of several students was not read";
 
 /// A file or a folder of a student.
@@ -173,6 +177,25 @@ impl Inbox {
         }
         self.add_mails(mails);
         self.add_by_name(&others);
+        for item in others.iter().filter(|item| owners::is_collective(names::stem(item.name()))) {
+            self.doubt_collection(item);
+        }
+    }
+
+    /// Takes the mark from a row such as `late`, and from the students whose later work it may have.
+    fn doubt_collection(&mut self, item: &Item) {
+        let has_item = |student: &&mut Student| student.uploads.iter().any(|own| own.item == *item);
+        let advice = "move its files into the class folder, each under the name of its student";
+        for student in self.students.values_mut().filter(has_item) {
+            student.notes.doubts.push(format!("{item} is no name of a student; {advice}"));
+        }
+        for part in item.children().unwrap_or_default() {
+            let row = sites::parse(part.name()).map(|site_name| site_name.student);
+            let row = row.as_deref().unwrap_or(names::stem(part.name()));
+            if let Some(student) = self.students.get_mut(row) {
+                student.notes.doubts.push(format!("{part} may be of this student too"));
+            }
+        }
     }
 
     fn add(&mut self, name: &str, upload: Upload) -> &mut Student {
@@ -188,10 +211,10 @@ impl Inbox {
         student.is_enrolled = true;
         student.notes.files.extend(late);
         if is_doubtful && let [first, .., last] = &student.uploads[..] {
-            student
-                .notes
-                .doubts
-                .push(format!("{} and {} count as one student of Canvas", first.item, last.item));
+            student.notes.doubts.push(format!(
+                "{} and {} may or may not be of one student of Canvas; {ONE_FOLDER_EACH}",
+                first.item, last.item
+            ));
         }
     }
 
@@ -211,13 +234,17 @@ impl Inbox {
         for (upload, sender, _) in named {
             let name = names::stem(&upload.item.label).to_owned();
             let note = format!("{} is from {}", upload.item, printable(&sender.to_string()));
-            let notes = &mut self.add(&name, upload).notes;
-            notes.files.push(note);
-            let own = rows.entry(sender.key()).or_default();
-            if let Some(other) = own.first().filter(|other| **other != name) {
-                notes.doubts.push(format!("has the same sender as {}", quoted(other)));
+            self.add(&name, upload).notes.files.push(note);
+            rows.entry(sender.key()).or_default().push(name);
+        }
+        for names in rows.values() {
+            for name in names {
+                let other = names.iter().find(|other| *other != name);
+                let doubt = other.map(|other| {
+                    format!("has the same sender as {}; {ONE_FOLDER_EACH}", quoted(other))
+                });
+                self.students.entry(name.clone()).or_default().notes.doubts.extend(doubt);
             }
-            own.push(name);
         }
         rows.retain(|_, names| names.len() == 1);
         for (upload, sender, _) in automatic {
@@ -233,20 +260,22 @@ impl Inbox {
             let upload = Upload::of(item.clone());
             let stem = names::stem(original);
             let has_namesake = originals.iter().filter(|(other, _)| other == original).count() > 1;
-            match copy.map(|number| format!("{stem} ({number})")) {
-                _ if item.path.is_dir() => _ = self.add(&item.label, upload),
-                Some(numbered) if has_namesake => {
-                    let doubt = format!(
-                        "several files were called {}; if they come from one student, count one row",
-                        quoted(original)
-                    );
-                    self.add(&numbered, upload).notes.doubts.push(doubt);
+            let row = match copy.map(|number| format!("{stem} ({number})")) {
+                _ if item.path.is_dir() => item.label.clone(),
+                Some(numbered) if has_namesake || item.path.with_file_name(&numbered).is_dir() => {
+                    numbered
                 }
-                Some(numbered) if item.path.with_file_name(&numbered).is_dir() => {
-                    self.add(&numbered, upload);
-                }
-                _ => _ = self.add(stem, upload),
+                _ => stem.to_owned(),
+            };
+            let notes = &mut self.add(&row, upload).notes;
+            if has_namesake {
+                let original = quoted(original);
+                notes
+                    .doubts
+                    .push(format!("several files were called {original}; {ONE_FOLDER_EACH}"));
             }
         }
     }
 }
+
+const ONE_FOLDER_EACH: &str = "put the files of each student into a folder with their name";

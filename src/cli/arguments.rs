@@ -211,6 +211,19 @@ pub(crate) enum CliCommand {
         #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true)]
         command: Vec<OsString>,
     },
+    /// Run a command that can use only some files
+    #[command(hide = true)]
+    Confine {
+        /// File or folder that the command may read
+        #[arg(long)]
+        read: Vec<PathBuf>,
+        /// Folder that the command may change
+        #[arg(long)]
+        write: Vec<PathBuf>,
+        /// Command and its arguments
+        #[arg(required = true, last = true)]
+        command: Vec<OsString>,
+    },
     /// Install the manual pages and the shell completions
     InstallAssets {
         /// Prefix of the installation, such as ~/.local; the files go to its folder share
@@ -359,7 +372,8 @@ impl GradeArguments {
         let idle_timeout = humantime::format_duration(self.idle_timeout).to_string();
         let options = [
             ("--start", start, ""),
-            ("--seed", self.seed.to_string(), "0"),
+            // Students get the reports of a class, whose seed may be secret.
+            ("--seed", if self.class.is_given() { 0 } else { self.seed }.to_string(), "0"),
             ("--repeat", self.repeat.to_string(), "1"),
             ("--idle-timeout", idle_timeout, IDLE_TIMEOUT),
         ];
@@ -519,7 +533,7 @@ Examples:
   epaxos-tui learn --check slow-path inbox   mark the homework in the folder inbox
 
 Exit status: 0 for success, 1 if a lesson cannot be played, a claim is false, or checked homework
-lacks a win.";
+lacks a win, 3 if a mark is in doubt.";
 
 const GRADE_EXAMPLES: &str = "\
 Examples:
@@ -532,7 +546,7 @@ Examples:
   epaxos-tui grade mine.lesson --config config.json
 
 Exit status: 0 if every scenario passes, 1 if one fails, 2 if one cannot be graded or needs another
-number of replicas than the configuration lists.";
+number of replicas than the configuration lists, 3 if a mark of a class is in doubt.";
 
 const SIM_EXAMPLES: &str = "\
 Examples:

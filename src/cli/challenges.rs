@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context, anyhow};
 
+use crate::cli::error::check_unambiguous;
 use crate::cli::homework::search::Found;
 use crate::cli::output::warn_about;
 use epaxos_core::ClusterConfig;
@@ -19,11 +20,9 @@ pub(super) fn built_in(word: &Path) -> Option<&'static str> {
     (!word.is_file()).then_some(source.text)
 }
 
-/// Parses a challenge, and prints its warnings.
+/// Parses the challenge in a file.
 pub(super) fn parse(word: &Path, text: &str) -> anyhow::Result<Challenge> {
-    let challenge = Challenge::parse(text).with_context(|| word.display().to_string())?;
-    warn_about(word, &challenge.opening().warnings);
-    Ok(challenge)
+    Challenge::parse(text).with_context(|| word.display().to_string())
 }
 
 /// Returns a line that names the rule that a cluster lacks.
@@ -48,6 +47,7 @@ impl Judge {
         let (name, start) = self.named.insert((word.display().to_string(), None));
         self.unused.push(name.clone());
         let challenge = parse(word, text)?;
+        check_unambiguous(word, challenge.opening())?;
         let moves = counted(challenge.check().with_context(|| name.clone())?, "move");
         *start = Some(Attempt::new(challenge)?);
         Ok(format!("{name}: the solution wins in {moves}, and a cluster that just runs does not"))

@@ -105,7 +105,7 @@ fn start(
     scenarios: &[Scenario],
 ) -> Result<Option<StartCommand>, UsageError> {
     if let Some(line) = arguments.start.clone() {
-        return Ok(Some(StartCommand { line, folder: None }));
+        return Ok(Some(StartCommand::new(line, None)));
     }
     let has_suite = scenarios.iter().any(|scenario| matches!(scenario, Scenario::Suite(_)));
     let needs_processes = has_suite || arguments.watch || arguments.logs.is_some();
@@ -193,7 +193,7 @@ fn kill_replicas_on_signal() -> anyhow::Result<()> {
         kill_all();
         // With --watch, the monitor may be open.
         crate::tui::terminal::restore();
-        std::process::exit(interrupted.status().into());
+        interrupted.die();
     });
     thread.map(drop).context("cannot start a thread")
 }

@@ -9,13 +9,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
 
+use crate::cli::error::check_certain;
 use crate::cli::files::open_output;
 use crate::cli::homework::search::Search;
 use crate::cli::output::{print, warn_about};
 use crate::cli::terminal;
-use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
+use crate::grade::gradebook::sheet::{Mark, MarkSheet, SheetRow};
 use crate::inbox::{
-    Content, Inbox, Item, LACKS_STUDENTS, MAY_BE_CLASS, Notes, Room, Student, printable,
+    Content, Inbox, Item, LACKS_STUDENTS, MAY_BE_CLASS, Naming, Notes, Room, Student, printable,
 };
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::attempt::Attempt;
@@ -49,6 +50,8 @@ struct Submission {
     runs: Vec<Verdicts>,
     /// Whether a file could not be read, and so may have more runs.
     has_unread: bool,
+    /// Whether a link or a token does not open, and so may be a win.
+    has_damaged: bool,
     notes: Notes,
 }
 
@@ -88,7 +91,7 @@ pub(super) fn mark(
     if let Some(file) = csv {
         open_output("--csv", file)?.write(&sheet.to_csv()?)?;
     }
-    ensure!(!lacks_students, LACKS_STUDENTS);
+    check_certain(sheet.in_doubt(), lacks_students)?;
     match sheet.rows.iter().filter(|row| !row.reasons.is_empty()).count() {
         0 => Ok(printed?),
         failed => {
@@ -104,20 +107,16 @@ pub(super) fn mark(
 fn read_class(folder: &Path, of_teacher: &[&Path], room: &Room) -> anyhow::Result<Inbox> {
     let name = folder.display();
     let item = Item::named(folder);
-    let mut inbox = if item.content() == Content::Archive {
+    let inbox = if item.content() == Content::Archive {
         Inbox::read_packed(&item, room)
     } else {
         Inbox::read(folder, of_teacher, Some(room))
             .with_context(|| format!("cannot read {name}"))?
     };
-    match &mut inbox.students.values_mut().collect::<Vec<_>>()[..] {
-        [] => {
-            warn_about(folder, &inbox.unread);
-            ensure!(!inbox.lacks_students, LACKS_STUDENTS);
-            bail!("{name} is empty; it needs a file or a folder for each student");
-        }
-        [only] if only.may_be_several() => only.notes.doubts.push(MAY_BE_CLASS.to_owned()),
-        _ => {}
+    if inbox.students.is_empty() {
+        warn_about(folder, &inbox.unread);
+        ensure!(!inbox.lacks_students, LACKS_STUDENTS);
+        bail!("{name} is empty; it needs a file or a folder for each student");
     }
     Ok(inbox)
 }
@@ -129,8 +128,10 @@ fn judge_all(
 ) -> anyhow::Result<Vec<Submission>> {
     let bar = terminal::progress_bar()?.with_message("marking");
     bar.set_length(students.len() as u64);
-    let students = bar.wrap_iter(students.into_iter());
-    Ok(students.map(|(name, student)| Submission::judge(&name, student, tasks, room)).collect())
+    let is_alone = students.len() == 1;
+    let judge =
+        |(name, student): (String, _)| Submission::judge(&name, student, is_alone, tasks, room);
+    Ok(bar.wrap_iter(students.into_iter()).map(judge).collect())
 }
 
 /// Returns the indices of the tasks that any run is meant for.
@@ -155,7 +156,11 @@ impl Column {
 }
 
 impl Submission {
-    fn judge(name: &str, student: Student, tasks: &[Task], room: &Room) -> Self {
+    fn judge(name: &str, student: Student, is_alone: bool, tasks: &[Task], room: &Room) -> Self {
+        let task_names = tasks.iter().filter_map(|task| task.source.file_stem()?.to_str());
+        let known = task_names.chain(CHALLENGES.iter().map(|source| source.name)).chain([name]);
+        let uploads: Vec<_> = student.uploads.iter().map(|upload| &upload.item).collect();
+        let naming = Naming::of(&uploads, known);
         let may_be_several = student.may_be_several();
         let mut runs = Vec::new();
         let mut judge = |_: &Item, run: Result<RunTree, String>| {
@@ -165,9 +170,15 @@ impl Submission {
         for upload in &student.uploads {
             search.read(&upload.item, 0);
         }
+        if !student.is_enrolled {
+            search.check_owners(&naming);
+        }
         let has_unread = search.unread > 0;
-        let notes = search.finish(may_be_several);
-        Self { name: printable(name), runs, has_unread, notes }
+        let has_damaged = search.has_damaged;
+        let may_be_class = is_alone && may_be_several && search.sources() > 1;
+        let mut notes = search.finish(may_be_several);
+        notes.doubts.extend(may_be_class.then(|| MAY_BE_CLASS.to_owned()));
+        Self { name: printable(name), runs, has_unread, has_damaged, notes }
     }
 
     /// The best run for each challenge counts. If the tasks `are_guessed`, any other run may deserve points too.
@@ -184,7 +195,12 @@ impl Submission {
                 run[*task].as_ref().filter(|verdict| verdict.is_ok() || !is_win(run))
             });
             let best = verdicts.max_by_key(|verdict| verdict.is_ok());
-            points.push(best.map(|best| if best.is_ok() { *maximum } else { 0 }));
+            points.push(match best {
+                Some(Ok(_)) => Mark::Points(*maximum),
+                _ if self.has_unread || self.has_damaged => Mark::InDoubt(0),
+                Some(Err(_)) => Mark::Points(0),
+                None => Mark::Missing,
+            });
             match best {
                 Some(Ok(_)) => {}
                 Some(Err(reason)) => reasons.push(format!("{name}: {reason}")),
@@ -202,7 +218,7 @@ impl Submission {
         if !reasons.is_empty() || columns.is_empty() {
             reasons.extend(foreign);
         } else if are_guessed {
-            notes.doubts.extend(foreign);
+            notes.choices.extend(foreign);
         }
         SheetRow { name: self.name, points, reasons, notes, remarks: Vec::new() }
     }

@@ -10,7 +10,7 @@ use crate::cli::arguments::LearnArguments;
 use crate::cli::arguments::outputs::ExportArgument;
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::challenges::{self, Judge};
-use crate::cli::error::UsageError;
+use crate::cli::error::{UsageError, check_unambiguous};
 use crate::cli::files::write_folder;
 use crate::cli::homework::{self, Task, runs, search};
 use crate::cli::monitor;
@@ -63,6 +63,7 @@ pub(crate) fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
         return open_challenge(word, challenges::parse(word, &text)?, screen);
     }
     let lesson = parse(word, &text)?;
+    warn_about(word, &lesson.warnings);
     // Reports an unplayable lesson before the monitor takes over the terminal.
     lesson.play().with_context(|| branch_name(word))?;
     let config = lesson.config.clone();
@@ -97,6 +98,7 @@ fn open_challenge(
     challenge: Challenge,
     screen: &ScreenArguments,
 ) -> anyhow::Result<()> {
+    warn_about(word, &challenge.opening().warnings);
     let start = Attempt::new(challenge.clone());
     start.and_then(|start| start.solution()).with_context(|| word.display().to_string())?;
     let lessons = built_in()?;
@@ -138,7 +140,6 @@ fn text_of(word: &Path) -> anyhow::Result<String> {
 
 fn parse(word: &Path, text: &str) -> anyhow::Result<Lesson> {
     let lesson = Lesson::parse(text).with_context(|| word.display().to_string())?;
-    warn_about(word, &lesson.warnings);
     Ok(lesson.with_fitting_rules())
 }
 
@@ -241,7 +242,9 @@ fn check_one(word: &Path, judge: &mut Judge, room: &Room) -> anyhow::Result<Stri
     if Challenge::is_one(&text) {
         return judge.check_challenge(word, &text);
     }
-    let report = parse(word, &text)?.check().with_context(|| name.to_string())?;
+    let lesson = parse(word, &text)?;
+    check_unambiguous(word, &lesson)?;
+    let report = lesson.check().with_context(|| name.to_string())?;
     Ok(format!("{name}: {report}"))
 }
 
@@ -287,6 +290,7 @@ fn check_class(words: &[PathBuf], csv: Option<&Path>, room: &Room) -> anyhow::Re
             bail!(no_challenge);
         }
         let challenge = challenges::parse(source, &text)?;
+        check_unambiguous(source, challenge.opening())?;
         challenge.check().with_context(|| name.to_string())?;
         tasks.push(Task { source: source.clone(), start: Attempt::new(challenge)? });
     }
@@ -301,7 +305,11 @@ fn export(words: &[PathBuf], target: &ExportArgument) -> anyhow::Result<()> {
             UsageError("lessons have one format; use --export html=FOLDER".to_owned()).into()
         );
     }
-    let named = words.iter().map(|word| Ok((word.display().to_string(), read(word)?)));
+    let named = words.iter().map(|word| {
+        let lesson = read(word)?;
+        warn_about(word, &lesson.warnings);
+        Ok((word.display().to_string(), lesson))
+    });
     let lessons =
         if words.is_empty() { built_in()? } else { named.collect::<anyhow::Result<_>>()? };
     let files = lesson_site::files(&lessons)?;

@@ -5,12 +5,13 @@ use std::io;
 use std::num::NonZero;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
 use std::thread;
 use std::time::Duration;
 
 use crate::grade::marks::Marks;
+use crate::grade::sandbox::Sandbox;
 use crate::grade::scenario::Scenario;
 use crate::grade::setup::Setup;
 use crate::grade::submission::{Submission, folder_names};
@@ -32,6 +33,10 @@ pub(crate) struct Class {
     pub rerun_options: Vec<String>,
     /// Tells the user why a submission takes long to start.
     pub notify: fn(&str),
+    /// `None` runs the submissions with the rights of the user.
+    pub sandbox: Option<Sandbox>,
+    /// The runs share it, except for a test that needs the machine for itself.
+    pub machine: RwLock<()>,
 }
 
 /// A scenario that a submission has finished, by their indexes.
@@ -72,9 +77,16 @@ impl Class {
 
     /// Runs a submission through a scenario.
     fn result(&self, submission: usize, scenario: usize) -> Result<Marks, String> {
+        let shared = self.machine.read().unwrap_or_else(PoisonError::into_inner);
+        let own = &self.submissions[submission];
+        let notify = |notice: &str| (self.notify)(&format!("{}: {notice}", own.name));
+        let start = match &self.sandbox {
+            Some(sandbox) => sandbox.enter(own, &notify)?,
+            None => own.start.clone()?,
+        };
         let setup = Setup {
             endpoints: Vec::new(),
-            start: Some(self.submissions[submission].start.clone()?),
+            start: Some(start),
             credentials: None,
             logs: self.log_folder(submission, scenario),
             quiet: self.quiet,
@@ -84,14 +96,23 @@ impl Class {
             rerun_options: self.rerun_options.clone(),
             stops_at_failure: false,
         };
-        let name = &self.submissions[submission].name;
-        let notify = |notice: &str| (self.notify)(&format!("{name}: {notice}"));
-        let run =
-            || self.scenarios[scenario].1.run(&setup, &notify, &mut |_| ()).map(|(marks, _)| marks);
-        // Nothing of this run is used after a panic.
-        catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
-            Err(format!("grade itself failed, which is a defect: {}", panic_message(&*panic)))
-        })
+        let run = |setup: &Setup| {
+            let run = || self.scenarios[scenario].1.run(setup, &notify, &mut |_| ());
+            // Nothing of this run is used after a panic.
+            let result = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
+                Err(format!("grade itself failed, which is a defect: {}", panic_message(&*panic)))
+            });
+            result.map(|(marks, _)| marks)
+        };
+        let marks = run(&setup)?;
+        drop(shared);
+        let name = &self.scenarios[scenario].0;
+        Ok(repeat_unreached(marks, |test| {
+            let _alone = self.machine.write().unwrap_or_else(PoisonError::into_inner);
+            notify(&format!("test {test} of {name} was not seen; it runs again, alone"));
+            let quiet = setup.quiet * MORE_TIME;
+            run(&Setup { test: NonZero::new(test), quiet, ..setup.clone() })
+        }))
     }
 
     /// Returns the folder for the output of a submission's replicas in a scenario.
@@ -104,5 +125,85 @@ impl Class {
     pub(crate) fn folder(&self, submission: usize) -> Option<PathBuf> {
         let submissions = self.submissions.iter().map(|submission| submission.name.clone());
         Some(self.logs.as_ref()?.join(&folder_names(submissions)[submission]))
+    }
+}
+
+/// Runs each test again that was not seen, since a busy machine can hide a bug.
+fn repeat_unreached(mut marks: Marks, run: impl Fn(usize) -> Result<Marks, String>) -> Marks {
+    for test in marks.unreached().map(|test| test.line).collect::<Vec<_>>() {
+        // If the replicas do not start now, the test stays not seen.
+        if let Ok(again) = run(test) {
+            marks.replace_unreached(again);
+        }
+    }
+    marks
+}
+
+/// How many times longer the limits of a test are when it runs again.
+const MORE_TIME: u32 = 4;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::grade::gradebook::Gradebook;
+    use crate::grade::marks::ExpectationVerdict::{self, Held, NotHeld, NotSeen};
+    use crate::grade::marks::JudgedExpectation;
+    use crate::grade::suites::Suite;
+    use crate::inbox::Notes;
+
+    fn marks(first: usize, verdicts: &[ExpectationVerdict]) -> Marks {
+        let judged = (first..).zip(verdicts.iter().cloned());
+        let judged = judged.map(|(line, verdict)| JudgedExpectation {
+            line,
+            expected: "claim".into(),
+            verdict,
+        });
+        let points = verdicts.iter().map(|verdict| u32::from(!matches!(verdict, NotHeld(_)))).sum();
+        Marks { judged: judged.collect(), is_suite: true, points, ..Marks::default() }
+    }
+
+    fn class_of_one() -> Class {
+        let start = Err(String::new());
+        Class {
+            submissions: vec![Submission {
+                name: "ann".into(),
+                start,
+                root: None,
+                notes: Notes::default(),
+            }],
+            unread: Vec::new(),
+            lacks_students: false,
+            scenarios: vec![(
+                "efficiency".into(),
+                Scenario::Suite(Suite::named("efficiency").unwrap()),
+            )],
+            logs: None,
+            quiet: Duration::ZERO,
+            seed: 0,
+            repeat: NonZero::<usize>::MIN,
+            rerun_options: Vec::new(),
+            notify: |_| (),
+            sandbox: None,
+            machine: RwLock::default(),
+        }
+    }
+
+    #[test]
+    fn a_test_that_was_not_seen_counts_as_its_repetition_says() {
+        for (again, line) in [
+            (Held, "ann,3,3,3,"),
+            (NotHeld("a bug".into()), "ann,2,3,2,test 2: claim: a bug"),
+            (
+                NotSeen,
+                "ann,,3,,\"in doubt, with 2 points so far; efficiency: test 2 was not seen: claim\"",
+            ),
+        ] {
+            let run = |test| Ok(marks(test, std::slice::from_ref(&again)));
+            let result = Ok(repeat_unreached(marks(1, &[Held, NotSeen, Held]), run));
+            let mut book = Gradebook::new(Arc::new(class_of_one()));
+            book.record(FinishedScenario { submission: 0, scenario: 0, result });
+            let csv = String::from_utf8(book.sheet().to_csv().unwrap()).unwrap();
+            assert_eq!(csv.lines().nth(1), Some(line));
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! The gradebook: the points of every submission in every scenario, as a table, as CSV, as JUnit XML
 //! and as JSON.
 
+mod doubts;
 pub(crate) mod sheet;
 mod spreadsheet;
 
@@ -11,9 +12,8 @@ use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, Te
 use serde_json::{Value, json};
 
 use crate::grade::class::{Class, FinishedScenario};
-use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
+use crate::grade::gradebook::sheet::{Mark, MarkSheet, SheetRow};
 use crate::grade::marks::Marks;
-use crate::inbox::Notes;
 use epaxos_core::observe::count::counted;
 
 /// The results of a class so far.
@@ -37,14 +37,18 @@ impl Gradebook {
         if let Ok(marks) = &mut finished.result {
             marks.trace = Vec::new();
         }
-        let own = &mut self.results[finished.submission];
-        own[finished.scenario] = Some(finished.result);
-        own.iter().all(Option::is_some)
+        self.results[finished.submission][finished.scenario] = Some(finished.result);
+        self.has_finished(finished.submission)
     }
 
     /// Returns whether all submissions have finished all scenarios.
     pub(crate) fn is_complete(&self) -> bool {
         self.results.iter().flatten().all(Option::is_some)
+    }
+
+    /// Returns whether a submission has finished all scenarios.
+    pub(crate) fn has_finished(&self, submission: usize) -> bool {
+        self.results[submission].iter().all(Option::is_some)
     }
 
     /// Returns the number of submissions that have not passed all scenarios.
@@ -61,18 +65,27 @@ impl Gradebook {
         self.results[submission][scenario].as_ref()?.as_ref().ok()
     }
 
-    fn points(&self, submission: usize, scenario: usize) -> u32 {
-        self.marks(submission, scenario).map_or(0, |marks| marks.points)
+    /// Returns why the result of a scenario is no mark.
+    fn doubts(&self, submission: usize, scenario: usize) -> Vec<String> {
+        doubts::of(self.results[submission][scenario].as_ref())
     }
 
-    /// Returns the sum of a submission's points.
-    pub(crate) fn total(&self, submission: usize) -> u32 {
-        (0..self.class.scenarios.len()).map(|scenario| self.points(submission, scenario)).sum()
+    fn mark(&self, submission: usize, scenario: usize) -> Mark {
+        let marks = self.marks(submission, scenario);
+        if self.doubts(submission, scenario).is_empty() {
+            return marks.map_or(Mark::Missing, |marks| Mark::Points(marks.points));
+        }
+        // A test that was not seen has not earned its point yet.
+        let earned = |marks: &Marks| marks.unreached().fold(marks.points, |points, _| points - 1);
+        Mark::InDoubt(marks.map_or(0, earned))
     }
 
-    /// Returns the sum of all points that a submission can have.
-    pub(crate) fn maximum(&self) -> u32 {
-        self.class.scenarios.iter().map(|(_, scenario)| scenario.maximum()).sum()
+    /// Returns a line with the name of a submission and its points.
+    pub(crate) fn headline(&self, submission: usize) -> String {
+        let scenarios = self.class.scenarios.iter();
+        let maximum: u32 = scenarios.map(|(_, scenario)| scenario.maximum()).sum();
+        let row = self.row(submission);
+        format!("{}: {} of {}", row.name, row.total(), counted(maximum, "point"))
     }
 
     /// Returns why a submission has not passed a scenario. Only the error output of a start adds lines.
@@ -98,14 +111,18 @@ impl Gradebook {
         named.filter_map(|((name, _), reason)| Some(format!("{name}: {}", reason?))).collect()
     }
 
-    /// Returns the notes on the files of a submission. A test that has not reached its situation is a doubt too,
-    /// since it keeps its point.
-    fn notes(&self, submission: usize) -> Notes {
-        let mut notes = self.class.submissions[submission].notes.clone();
-        for (name, marks) in self.named_marks(submission) {
-            notes.doubts.extend(marks.unreached().map(|test| format!("{name}: not seen: {test}")));
+    fn row(&self, submission: usize) -> SheetRow {
+        let scenarios = self.class.scenarios.iter().enumerate();
+        let doubts = scenarios.clone().flat_map(|(index, (name, _))| {
+            self.doubts(submission, index).into_iter().map(move |doubt| format!("{name}: {doubt}"))
+        });
+        SheetRow {
+            name: self.class.submissions[submission].name.clone(),
+            points: scenarios.map(|(index, _)| self.mark(submission, index)).collect(),
+            reasons: self.reasons(submission).into_iter().chain(doubts).collect(),
+            notes: self.class.submissions[submission].notes.clone(),
+            remarks: self.remarks(submission),
         }
-        notes
     }
 
     /// Returns the command that opens the first failure of each scenario.
@@ -125,43 +142,30 @@ impl Gradebook {
     /// Returns the report for the author of a submission. Its paths begin in the folder of the submission's logs.
     pub(crate) fn report(&self, submission: usize) -> String {
         let folder = self.class.folder(submission).unwrap_or_default();
-        let author = &self.class.submissions[submission].name;
-        let total = format!(
-            "{author}: {} of {}\n",
-            self.total(submission),
-            counted(self.maximum(), "point")
-        );
-        let parts = self.class.scenarios.iter().enumerate().map(|(index, (name, scenario))| {
+        let row = self.row(submission);
+        let total = format!("{}\n", self.headline(submission));
+        let scenarios = self.class.scenarios.iter().enumerate();
+        let parts = scenarios.zip(row.marks()).map(|((index, (name, scenario)), mark)| {
             let result = match self.marks(submission, index) {
                 Some(marks) => marks.clone().relative_to(&folder).to_string(),
                 None => format!("  {}", self.reason(submission, index).unwrap_or_default()),
             };
-            let points = self.points(submission, index);
+            let points = if mark == Mark::Missing { Mark::Points(0) } else { mark };
             format!(
                 "\n{name}: {} ({points} of {})\n{result}\n",
                 scenario.title(),
                 scenario.maximum()
             )
         });
-        let notes =
-            self.class.submissions[submission].notes.all().map(|note| format!("  {note}\n"));
-        std::iter::once(total).chain(notes).chain(parts).collect()
+        let doubt = row.total().certain().is_none().then(|| IN_DOUBT.to_owned());
+        let notes = row.notes.all().map(|note| format!("  {note}\n"));
+        std::iter::once(total).chain(doubt).chain(notes).chain(parts).collect()
     }
 
-    /// Returns the gradebook as CSV, with one line for each submission.
-    pub(crate) fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
-        self.sheet().to_csv()
-    }
-
-    fn sheet(&self) -> MarkSheet {
+    /// Returns the marks of all submissions.
+    pub(crate) fn sheet(&self) -> MarkSheet {
         let Class { submissions, scenarios, .. } = &*self.class;
-        let rows = submissions.iter().enumerate().map(|(index, submission)| SheetRow {
-            name: submission.name.clone(),
-            points: (0..scenarios.len()).map(|own| Some(self.marks(index, own)?.points)).collect(),
-            reasons: self.reasons(index),
-            notes: self.notes(index),
-            remarks: self.remarks(index),
-        });
+        let rows = (0..submissions.len()).map(|index| self.row(index));
         let columns = scenarios.iter().map(|(name, scenario)| (name.clone(), scenario.maximum()));
         MarkSheet {
             columns: columns.collect(),
@@ -176,10 +180,18 @@ impl Gradebook {
         let mut report = Report::new("epaxos-tui grade");
         for (index, submission) in self.class.submissions.iter().enumerate() {
             let mut suite = TestSuite::new(&submission.name);
-            for (own, (name, scenario)) in self.class.scenarios.iter().enumerate() {
-                let mut case = TestCase::new(name, self.status(index, own));
+            let row = self.row(index);
+            let scenarios = self.class.scenarios.iter().enumerate();
+            for ((own, (name, scenario)), mark) in scenarios.zip(row.marks()) {
+                let status = match mark {
+                    Mark::InDoubt(_) => in_doubt(&row),
+                    _ => self.status(index, own),
+                };
+                let mut case = TestCase::new(name, status);
                 case.set_classname(&submission.name);
-                case.add_property(Property::new("points", self.points(index, own).to_string()));
+                if let Some(points) = mark.certain() {
+                    case.add_property(Property::new("points", points.to_string()));
+                }
                 case.add_property(Property::new("maximum", scenario.maximum().to_string()));
                 suite.add_test_case(case);
             }
@@ -211,10 +223,15 @@ impl Gradebook {
     pub(crate) fn to_json(&self) -> Vec<Value> {
         let mut lines = Vec::new();
         for (index, submission) in self.class.submissions.iter().enumerate() {
-            for (own, (name, scenario)) in self.class.scenarios.iter().enumerate() {
+            let row = self.row(index);
+            let scenarios = self.class.scenarios.iter().enumerate();
+            for ((own, (name, scenario)), mark) in scenarios.zip(row.marks()) {
+                let doubts = [row.notes.doubts.clone(), self.doubts(index, own)].concat();
                 let mut line = json!({
                     "submission": submission.name,
-                    "points": self.points(index, own),
+                    "points": mark.certain(),
+                    "points_so_far": mark.so_far(),
+                    "doubts": doubts,
                     "maximum": scenario.maximum(),
                     "notes": self.class.submissions[index].notes.all().collect::<Vec<_>>(),
                 });
@@ -244,8 +261,16 @@ impl fmt::Display for Gradebook {
     }
 }
 
+fn in_doubt(row: &SheetRow) -> TestCaseStatus {
+    let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
+    status.set_message(row.sentences().join("; "));
+    status
+}
+
 fn is_passed(result: Option<&Result<Marks, String>>) -> bool {
     matches!(result, Some(Ok(marks)) if marks.is_passed())
 }
 
 const UNFINISHED: &str = "grade ended before the scenario did";
+
+const IN_DOUBT: &str = "  the mark is in doubt, and your teacher will settle it\n";

@@ -139,10 +139,20 @@ impl Marks {
     }
 
     /// Returns the tests of a suite that have not reached their situation.
-    pub(crate) fn unreached(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn unreached(&self) -> impl Iterator<Item = &JudgedExpectation> {
         let tests = if self.is_suite { &self.judged[..] } else { &[] };
-        let unreached = tests.iter().filter(|test| test.verdict == ExpectationVerdict::NotSeen);
-        unreached.map(|test| test.expected.as_str())
+        tests.iter().filter(|test| test.verdict == ExpectationVerdict::NotSeen)
+    }
+
+    /// Replaces the results of tests that were not seen by those of a further run.
+    pub(crate) fn replace_unreached(&mut self, mut again: Self) {
+        for judged in again.judged {
+            self.points -= u32::from(matches!(judged.verdict, ExpectationVerdict::NotHeld(_)));
+            if let Some(earlier) = self.judged.iter_mut().find(|own| own.line == judged.line) {
+                *earlier = judged;
+            }
+        }
+        self.evidence.append(&mut again.evidence);
     }
 
     /// Returns the lines of the report for an expectation or a test.

@@ -12,7 +12,7 @@
 //! and a `saved_failure`.
 //!
 //! A [`class`] runs every [`submission`] through the same scenarios, and a [`gradebook`] contains the
-//! points. `starter` has the files with which a student begins.
+//! points. A [`sandbox`] confines each one. `starter` has the files with which a student begins.
 
 mod calls;
 pub(crate) mod class;
@@ -26,7 +26,9 @@ pub(crate) mod marks;
 mod outside_view;
 mod processes;
 mod proxies;
+mod rights;
 pub(crate) mod rules;
+pub(crate) mod sandbox;
 pub(crate) mod saved_failure;
 pub(crate) mod scenario;
 mod setup;

@@ -14,7 +14,7 @@ use std::fs::{self, File};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
@@ -24,17 +24,27 @@ use crate::files::output::temporary_folder;
 use crate::grade::processes::error_output::ErrorOutput;
 use crate::grade::processes::filling::fill_in;
 use crate::grade::processes::log::Log;
+use crate::grade::rights::Rights;
 use crate::grade::supervisor::supervised;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
 /// The command that starts one replica.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(crate) struct StartCommand {
     /// The line for the shell, with the placeholders `{id}`, `{config}` and `{folder}`.
     pub line: OsString,
     /// The working folder. `None` means the one of this process.
     pub folder: Option<PathBuf>,
+    /// What the replica may use. `None` means all that this process may.
+    pub rights: Option<Arc<Rights>>,
+}
+
+impl StartCommand {
+    /// Returns a command with the rights of this process.
+    pub(crate) fn new(line: OsString, folder: Option<PathBuf>) -> Self {
+        Self { line, folder, rights: None }
+    }
 }
 
 /// Tells the user why a start takes long.
@@ -148,7 +158,14 @@ impl Processes {
         let filled = self.line(id);
         let line = filled.display();
         let failed = |error: std::io::Error| format!("cannot start {id} as \"{line}\": {error}");
-        let mut command = supervised(&self.program, &["sh".as_ref(), "-c".as_ref(), &filled]);
+        let rights = self.command.rights.as_deref();
+        let prefix = rights.map(|rights| rights.command_prefix(&self.program, &self.folder));
+        let shell = ["sh".as_ref(), "-c".as_ref(), filled.as_os_str()];
+        let words = prefix.iter().flatten().map(OsString::as_os_str).chain(shell);
+        let mut command = supervised(&self.program, &words.collect::<Vec<_>>());
+        if let Some(rights) = rights {
+            command.env_clear().envs(rights.variables.iter().cloned());
+        }
         if let Some(folder) = &self.command.folder {
             command.current_dir(folder);
         }

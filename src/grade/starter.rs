@@ -1,5 +1,10 @@
 //! The files with which a student begins: a replica that builds and starts, and the assignment.
 
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
 use clap::ValueEnum;
 
 /// The language of a starter.
@@ -22,7 +27,7 @@ pub(crate) struct StarterFile {
 
 impl StarterFile {
     /// Returns whether the file is a script.
-    pub(crate) fn is_executable(&self) -> bool {
+    fn is_executable(&self) -> bool {
         self.text.starts_with("#!")
     }
 }
@@ -41,6 +46,18 @@ macro_rules! files {
 }
 
 impl Language {
+    /// Writes the starter into a folder.
+    pub(crate) fn write_to(self, folder: &Path) -> io::Result<()> {
+        for file in self.files() {
+            let path = folder.join(file.path);
+            fs::create_dir_all(path.parent().unwrap_or(folder))?;
+            let mode = if file.is_executable() { 0o777 } else { 0o666 };
+            let mut new = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
+            new.write_all(file.text.as_bytes())?;
+        }
+        Ok(())
+    }
+
     /// Returns the files of the starter.
     pub(crate) fn files(self) -> Vec<StarterFile> {
         let own = match self {

@@ -6,6 +6,7 @@ mod second_labs;
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
+use std::path::PathBuf;
 
 pub(crate) use crate::grade::submission::program::PROGRAM;
 pub(crate) use crate::grade::submission::program::start_command;
@@ -20,6 +21,8 @@ pub(crate) struct Submission {
     pub name: String,
     /// The command that starts a replica, or the reason why there is none.
     pub start: Result<StartCommand, String>,
+    /// The folder with its files, unless the teacher has given only a command.
+    pub root: Option<PathBuf>,
     /// The notes on its files.
     pub(crate) notes: Notes,
 }
@@ -49,11 +52,11 @@ impl Submissions {
                 continue;
             }
             let may_be_class = is_alone && student.may_be_several();
-            let lab::Found { start, mut notes, labs } = lab::find(&name, student, line, room);
+            let lab::Found { start, root, mut notes, labs } = lab::find(&name, student, line, room);
             if may_be_class && labs > 1 {
                 notes.doubts.push(MAY_BE_CLASS.to_owned());
             }
-            rows.push(Submission { name, start, notes });
+            rows.push(Submission { name, start, root, notes });
         }
         Self { rows, unread, lacks_students }
     }

@@ -17,15 +17,17 @@ use crate::inbox::room::{Room, Unpacked};
 /// What the teacher should know about the files of a student.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Notes {
-    /// Why the mark may be wrong even if it is full: the row may not be that of exactly one student, or of one lab.
+    /// Why the row gets no mark: it may not be that of exactly one student, or of one lab.
     pub doubts: Vec<String>,
+    /// Which files have made the mark, where there was a choice. These stand even beside full marks.
+    pub choices: Vec<String>,
     /// What has not counted, and why.
     pub files: Vec<String>,
 }
 
 impl Notes {
     pub(crate) fn all(&self) -> impl Iterator<Item = &String> {
-        self.doubts.iter().chain(&self.files)
+        self.doubts.iter().chain(&self.choices).chain(&self.files)
     }
 }
 
@@ -63,9 +65,13 @@ impl<'a> Opener<'a> {
         self.notes.doubts.push(sentence);
     }
 
-    /// Names the files that make one mark. They may be of several students.
+    pub(crate) fn choose(&mut self, sentence: String) {
+        self.notes.choices.push(sentence);
+    }
+
+    /// Names the files that make one mark.
     pub(crate) fn count_together<'item>(&mut self, files: impl IntoIterator<Item = &'item Item>) {
-        self.doubt(format!("{} count together", listed(files)));
+        self.choose(format!("{} count together", listed(files)));
     }
 
     /// Lets the files that are open last as long as the room.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Captures, Regex};
 
 use crate::inbox::names::is_known_extra;
 
@@ -23,6 +23,8 @@ pub(crate) struct SiteName {
 
 pub(crate) fn parse(name: &str) -> Option<SiteName> {
     let found = PATTERNS.iter().find_map(|pattern| pattern.captures(name))?;
+    let found =
+        if found.name("number").is_some() { of_group(name).unwrap_or(found) } else { found };
     let part = |name| found.name(name).map(|part| part.as_str());
     let file = part("file").unwrap_or(name);
     Some(SiteName {
@@ -32,6 +34,19 @@ pub(crate) fn parse(name: &str) -> Option<SiteName> {
         is_late: part("late").is_some(),
         is_doubtful: part("number").is_some() && part("late").or(part("anonymous")).is_none(),
     })
+}
+
+/// Canvas keeps the number at the end of a group's name: `team_12_4567_890123_lab.zip`. A student's own file name may
+/// begin with a number too, but a user's id is seldom as short as that of a group, and lies below those of new files.
+fn of_group(name: &str) -> Option<Captures<'_>> {
+    static GROUP: LazyLock<Regex> = LazyLock::new(|| {
+        let group = r"(?<name>(?:[^_]|_[^0-9])+_[0-9]{1,3}|.*(?:team|group)_[0-9]+)";
+        let rest = r"(?:(?<number>[1-9][0-9]*)_(?<file>.+)|(?:text|link)\.html)";
+        Regex::new(&format!("^{group}_(?<id>[1-9][0-9]+)_{rest}$")).expect("a valid pattern")
+    });
+    let found = GROUP.captures(name)?;
+    let value = |part| found.name(part)?.as_str().parse::<u64>().ok();
+    value("number").is_none_or(|file| Some(file) > value("id")).then_some(found)
 }
 
 /// Parses the names of one folder. `cs_425_3_ann` and `cs_425_3_ben` only resemble the names of Canvas, whose download

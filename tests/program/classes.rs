@@ -3,6 +3,7 @@
 mod doubts;
 mod packing;
 mod random;
+mod sandbox;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,13 +14,20 @@ use crate::wide_area::run;
 
 const MARK: &str = "learn --check four-deliveries stale-read inbox";
 
-const GRADE: &str = "grade put.lesson --submissions inbox";
+const GRADE: &str = if cfg!(target_os = "linux") {
+    "grade put.lesson --submissions inbox"
+} else {
+    "grade put.lesson --no-sandbox --submissions inbox"
+};
 
 const LESSON: &str = "# Put\n\nreplicas: 3\n\n## Put\n\nA write.\n\n> put x 1\n> settle\nexpect said: put x 1 = ok\n";
 
+/// Stands for a mark in doubt.
+const EMPTY: u32 = u32::MAX;
+
 struct Marks {
     table: String,
-    /// The points and the reasons in the CSV file, by name.
+    /// The points and the reasons in the CSV file, by name. The points may be [`EMPTY`].
     rows: BTreeMap<String, (u32, String)>,
 }
 
@@ -46,9 +54,12 @@ fn check(command: &str, files: &[File]) -> Marks {
         csv::Reader::from_path(folder.join("marks.csv")).unwrap_or_else(|_| panic!("{output:?}"));
     let mut rows = BTreeMap::new();
     for row in csv.into_records().map(Result::unwrap) {
-        let mark = (row[1].parse().unwrap(), row[row.len() - 1].to_owned());
+        let points = if row[1].is_empty() { EMPTY } else { row[1].parse().unwrap() };
+        let mark = (points, row[row.len() - 1].to_owned());
         assert_eq!(rows.insert(row[0].to_owned(), mark), None, "{row:?}");
     }
+    let has_doubt = rows.values().any(|(points, _)| *points == EMPTY);
+    assert_eq!(output.status.code() == Some(3), has_doubt, "{output:?}");
     Marks { table: String::from_utf8(output.stdout).unwrap(), rows }
 }
 
@@ -100,6 +111,27 @@ fn of_several_labs_only_a_later_or_an_equal_one_is_chosen() {
     marks.assert_reason("ben", "output: same");
     marks.assert_reason("cleo", "keep one of \"cleo.tar/lab\", \"cleo.zip/lab\"");
     marks.assert_reason("dan_104", "output: single");
+    assert_eq!(marks.points(), [("ann_101", 0), ("ben", 0), ("cleo", EMPTY), ("dan_104", 0)]);
+}
+
+#[test]
+fn a_group_of_canvas_keeps_its_number() {
+    let marks = check(
+        GRADE,
+        &[
+            file("team_12_4567_890123_run", telling_program("twelve")),
+            file("team_13_4568_890124_run", telling_program("old")),
+            file("team_13_LATE_4568_890130_run-1", telling_program("thirteen")),
+            file("team_13_4568_text.html", ""),
+            file("group_1001_4569_890125_run", telling_program("large")),
+            file("leeann_4570_890126_20261234_lab.zip", zip(&lab("ann"))),
+        ],
+    );
+    let rows = ["group_1001_4569", "leeann_4570", "team_12_4567", "team_13_4568"];
+    assert_eq!(marks.points(), rows.map(|row| (row, 0)));
+    for (row, words) in rows.iter().zip(["large", "ann", "twelve", "thirteen"]) {
+        marks.assert_reason(row, &format!("output: {words}"));
+    }
 }
 
 #[test]
@@ -117,11 +149,14 @@ fn similar_names_merge_no_students() {
         "wins (1)",
     ];
     let marks = check(MARK, &rows.map(|name| file(&format!("{name}.txt"), TOKEN)));
-    assert_eq!(marks.points(), rows.map(|name| (name, 1)));
+    assert_eq!(
+        marks.points(),
+        rows.map(|name| (name, if name.starts_with("wins") { EMPTY } else { 1 }))
+    );
     marks.assert_reason("wins (1)", "several files were called \"wins.txt\"");
     let numbered = [1, 2, 3, 4].map(|number| file(&format!("hw_2026_700{number}_wins.txt"), TOKEN));
     assert_eq!(check(MARK, &numbered).rows.len(), 4);
-    check(MARK, &numbered[..2]).assert_reason("hw_2026", "count as one student of Canvas");
+    check(MARK, &numbered[..2]).assert_reason("hw_2026", "may not be of one student of Canvas");
 }
 
 #[test]
@@ -138,7 +173,7 @@ fn a_mail_keeps_the_name_that_the_teacher_gave_it() {
             file("dan.txt", format!("From: dan@example.org\nSubject: my win\n{TOKEN}")),
         ],
     );
-    assert_eq!(marks.points(), [("ann", 2), ("dan", 1), ("saved", 2)]);
+    assert_eq!(marks.points(), [("ann", 2), ("dan", 1), ("saved", EMPTY)]);
     marks.assert_reason("saved", "s2@example.org and s3@example.org count as one student");
 }
 
@@ -149,7 +184,7 @@ fn a_mailbox_or_a_download_is_a_class() {
         file("mails", from("a@example.org", TOKEN) + &from("b@example.org", "Sorry")),
         file("all.zip", zip(&[file("cy_101_text.html", LINK), file("di_102_5001_a.pdf", "%PDF")])),
     ];
-    let expected = [("a@example.org", 1), ("b@example.org", 0), ("cy_101", 1), ("di_102", 0)];
+    let expected = [("a@example.org", 1), ("b@example.org", 0), ("cy_101", 1), ("di_102", EMPTY)];
     assert_eq!(check(&format!("{MARK}/mails"), &files).points(), expected[..2]);
     assert_eq!(check(&format!("{MARK}/all.zip"), &files).points(), expected[2..]);
     let marks = check(MARK, &files);
@@ -193,7 +228,7 @@ fn an_anonymous_student_of_canvas_has_one_row() {
         file("HW/LATE_anon_k7mNp_text.html", LINK),
     ];
     let marks = check(MARK, &[file("all.tgz", gzip(&tar(&files)))]);
-    assert_eq!(marks.points(), [("anon_Zz9yX", 1), ("anon_a1B2c", 2), ("anon_k7mNp", 1)]);
+    assert_eq!(marks.points(), [("anon_Zz9yX", EMPTY), ("anon_a1B2c", 2), ("anon_k7mNp", 1)]);
 }
 
 #[test]
@@ -228,7 +263,7 @@ fn only_a_download_is_split_into_students() {
     );
     assert_eq!(
         marks.points(),
-        [("Ann_1", 1), ("Ben_2", 1), ("cs_425_1_di", 1), ("cs_425_1_ed", 1), ("cy", 2)]
+        [("Ann_1", 1), ("Ben_2", 1), ("cs_425_1_di", 1), ("cs_425_1_ed", 1), ("cy", EMPTY)]
     );
 }
 

@@ -116,7 +116,7 @@ fn long_a_link_and_a_token_are_found_in_any_text() {
     }
     hand_in(folder, "Jo_7_assignsubmission_file_/win.txt", LINK);
     hand_in(folder, "Jo_7_assignsubmission_onlinetext_/text.html", TOKEN.replacen('e', "E", 1));
-    run(folder, "learn --check .").success().stdout(contains("counts as one student"));
+    run(folder, "learn --check .").code(3).stdout(contains("counts as one student"));
     run(folder, "learn --check four-deliveries stale-read inbox").success();
 }
 
@@ -138,13 +138,13 @@ fn only_a_win_of_the_teachers_challenge_gets_its_points() {
     // The second time, the marks lie among the homework.
     for _ in 0..2 {
         run(folder, "learn --check inbox/week.challenge inbox --csv inbox/marks.csv")
-            .code(1)
-            .stderr(contains("5 of 6 students did not solve every challenge"));
+            .code(3)
+            .stderr(contains("1 mark left empty"));
     }
     let expected = [
         "submission,points,maximum,week,reasons",
         "'=1+1,3,3,3,",
-        "cut,0,3,0,no valid link or token; cut.txt: the link is damaged",
+        "cut,,3,,\"in doubt, with 0 points so far; no valid link or token; cut.txt: the link is damaged",
         "easy,0,3,0,\"week: after 4 moves",
         "excuse,0,3,0,no valid link or token",
         "other,0,3,0,week: not handed in; a run belongs to none of these",
@@ -153,6 +153,10 @@ fn only_a_win_of_the_teachers_challenge_gets_its_points() {
     let csv = fs::read_to_string(folder.join("inbox/marks.csv")).unwrap();
     assert_eq!(csv.lines().count(), expected.len());
     assert!(csv.lines().zip(expected).all(|(line, start)| line.starts_with(start)), "{csv}");
+    fs::remove_file(folder.join("inbox/cut.txt")).unwrap();
+    run(folder, "learn --check inbox/week.challenge inbox --csv inbox/marks.csv")
+        .code(1)
+        .stderr(contains("4 of 5 students did not solve every challenge"));
     run(folder, "learn --check inbox/excuse.md").code(1).stderr(contains("has no link"));
     fs::write(folder.join("text.lesson"), EXCUSE).unwrap();
     run(folder, "learn --check text.lesson").success();

@@ -6,8 +6,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::{Command, Output};
 
-use crate::alone;
 use crate::support::processes::program_path;
+use crate::{NO_SANDBOX_OUTSIDE_LINUX, alone};
 use tempfile::TempDir;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
@@ -72,6 +72,9 @@ impl Classroom {
     fn grade(&self, words: &[&str]) -> Output {
         let mut command = Command::new(program_path());
         command.current_dir(self.0.path()).args(["grade", "--idle-timeout", "500ms"]);
+        if words.iter().any(|word| word.starts_with("--submission")) {
+            command.args(NO_SANDBOX_OUTSIDE_LINUX);
+        }
         command.env("TMPDIR", self.0.path()).args(words).output().unwrap()
     }
 
@@ -289,8 +292,8 @@ submission,points,maximum,read,reasons
 '007,2,2,2,
 Zoë,2,2,2,
 ann,2,2,2,
-ben,0,2,0,\"\"\"ben.TAR.GZ\"\" is not in the format tar, tar with gzip, or zip; unpack it into a folder of its own\"
-cleo,0,2,0,\"several folders have a program \"\"run\"\"; keep one of \"\"new\"\", \"\"old\"\"\"
+ben,,2,,\"in doubt, with 0 points so far; \"\"ben.TAR.GZ\"\" is not in the format tar, tar with gzip, or zip; unpack it into a folder of its own; nothing was graded\"
+cleo,,2,,\"in doubt, with 0 points so far; several folders have a program \"\"run\"\"; keep one of \"\"new\"\", \"\"old\"\"; nothing was graded\"
 ";
     assert_eq!(room.read("points.csv"), expected);
 }
@@ -351,7 +354,10 @@ fn a_suite_gives_a_point_for_each_test() {
     let _alone = alone();
     let room = Classroom::new();
     room.submit("ann", &replica("$1", "$2", "--no-thrifty"));
-    let out = text(&room.grade(&["efficiency", "--submissions", "class", "--logs", "logs"]).stdout);
+    let words = ["efficiency", "--submissions", "class", "--logs", "logs", "--seed", "481516"];
+    let out = text(&room.grade(&words).stdout);
+    let report = room.read("logs/ann/report.txt");
+    assert!(report.contains("grade efficiency --test 1") && !report.contains("481516"), "{report}");
     let expected = "\
 submission  efficiency  points
 ann                  2       2

@@ -20,3 +20,7 @@ fn alone() -> MutexGuard<'static, ()> {
     static RUNNING: Mutex<()> = Mutex::new(());
     RUNNING.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+/// The options that let `grade` take a class on this system.
+const NO_SANDBOX_OUTSIDE_LINUX: &[&str] =
+    if cfg!(target_os = "linux") { &[] } else { &["--no-sandbox"] };

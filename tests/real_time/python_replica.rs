@@ -4,8 +4,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::alone;
 use crate::support::processes::program_path;
+use crate::{NO_SANDBOX_OUTSIDE_LINUX, alone};
 use epaxos_server::net::reserved_port::ReservedPort;
 use serde_json::Value;
 
@@ -23,7 +23,8 @@ fn grade(programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
     let proxy = ReservedPort::new().unwrap();
     command.env("https_proxy", format!("http://{}", proxy.address())).env_remove("no_proxy");
     command.env_remove("NO_PROXY").env("TMPDIR", temporary.path());
-    let output = command.args(["--jobs", "4"]).output().unwrap();
+    command.env("EPAXOS_PROTO", Path::new(env!("CARGO_MANIFEST_DIR")).join("proto"));
+    let output = command.args(["--jobs", "4"]).args(NO_SANDBOX_OUTSIDE_LINUX).output().unwrap();
     let lines = String::from_utf8(output.stdout).unwrap();
     let reports: Vec<_> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let errors = String::from_utf8_lossy(&output.stderr);

@@ -8,10 +8,10 @@ use epaxos_protocol::rules::Rules;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::alone;
 use crate::broken;
 use crate::support::mutations;
 use crate::support::processes::program_path;
+use crate::{NO_SANDBOX_OUTSIDE_LINUX, alone};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
@@ -167,7 +167,7 @@ fn long_our_replicas_pass_each_lesson_that_can_be_graded() {
     let submission = format!("ours={}", ours());
     let lessons = ["1", "2", "3", "4", "9", "11", "12", "13"];
     let options = ["grade", "--jobs", "3", "--idle-timeout", "400ms", "--submission", &submission];
-    let output = run(&folder, &[&options[..], &lessons].concat());
+    let output = run(&folder, &[&options[..], NO_SANDBOX_OUTSIDE_LINUX, &lessons].concat());
     assert!(output.status.success(), "{}", text(&output.stdout));
 }
 
@@ -199,7 +199,6 @@ fn a_scenario_that_checks_nothing_gets_a_warning() {
     let _alone = alone();
     let folder = TempDir::new().unwrap();
     for (expectation, warns) in [
-        ("Expect said: put x 1 = ok", true),
         ("expect status: executed=1", true),
         ("> why R0.0\nexpect said: fast path", true),
         ("expect said: put x 1 = ok", false),

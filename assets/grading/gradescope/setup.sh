@@ -11,7 +11,7 @@ install /autograder/source/epaxos-tui /usr/local/bin
 home=/var/cache/epaxos-lab
 install -d -o nobody "$home"
 cd "$home"
-unprivileged=(setpriv --reuid=nobody --regid=nogroup --clear-groups env "HOME=$home")
+unprivileged=(setpriv --reuid=nobody --regid=nogroup --clear-groups env "HOME=$home" "GOCACHE=$home/.cache/epaxos-lab/go-build")
 for language in go python; do
     "${unprivileged[@]}" epaxos-tui grade --starter "$language" "$language"
     "${unprivileged[@]}" "$language/run" client --help

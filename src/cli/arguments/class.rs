@@ -5,6 +5,8 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueHint};
 
+use crate::cli::arguments::outputs::file_of;
+
 /// The submissions of a class, and the files with their points.
 #[derive(Clone, Debug, Args)]
 #[command(group(ArgGroup::new("class").args(["submission", "submissions"]).multiple(true).conflicts_with("replicas")))]
@@ -24,11 +26,14 @@ pub(crate) struct ClassArguments {
     /// Run N scenarios in parallel [default: the number of processors]
     #[arg(long, value_name = "N", requires = "class")]
     pub jobs: Option<NonZero<usize>>,
+    /// Run the submissions with your own rights and variables, and not confined
+    #[arg(long, requires = "class")]
+    pub no_sandbox: bool,
     /// Write the points to FILE, as comma-separated values
-    #[arg(long, value_name = "FILE", requires = "class")]
+    #[arg(long, value_name = "FILE", requires = "class", value_parser = file_of("csv"))]
     pub csv: Option<PathBuf>,
     /// Write the results to FILE, as JUnit XML
-    #[arg(long, value_name = "FILE", requires = "class")]
+    #[arg(long, value_name = "FILE", requires = "class", value_parser = file_of("xml"))]
     pub junit: Option<PathBuf>,
 }
 

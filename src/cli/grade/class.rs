@@ -2,23 +2,24 @@
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::mpsc::channel;
+use std::sync::{Arc, RwLock};
 use std::thread;
 
-use anyhow::{anyhow, bail, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::cli::arguments::GradeArguments;
-use crate::cli::error::UsageError;
+use crate::cli::error::{UsageError, check_certain};
 use crate::cli::files::{write_error, write_folder};
 use crate::cli::grade::scenarios;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{notify, print, warn_about};
 use crate::cli::resources;
-use crate::files::output::{Claim, IfExists, OutputFile};
+use crate::files::output::{Claim, IfExists, OutputFile, temporary_folder};
 use crate::files::streams;
 use crate::grade::class::Class;
 use crate::grade::gradebook::Gradebook;
+use crate::grade::sandbox::{Sandbox, check_support};
 use crate::grade::submission::{Submission, Submissions, distinct};
 use crate::grade::{StartCommand, kill_all};
 use crate::inbox::{Inbox, LACKS_STUDENTS, Notes, Room};
@@ -29,7 +30,10 @@ use epaxos_protocol::command::shown;
 pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     let interrupt = Interrupt::listen_and(kill_all)?;
     let room = Room::default();
-    let class = Arc::new(read_class(arguments, &room)?);
+    let mut class = read_class(arguments, &room)?;
+    let cells = temporary_folder("epaxos-cells-").context("cannot create a temporary folder")?;
+    class.sandbox = sandbox(arguments, &class, cells.path())?;
+    let class = Arc::new(class);
     // Reports an unwritable file before there are results to lose.
     let (csv, junit) = (&arguments.class.csv, &arguments.class.junit);
     let claim = |role, file: &Option<PathBuf>| {
@@ -48,6 +52,9 @@ pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     resources::require(files, jobs * (replicas + resources::processors()))?;
 
     let book = grade(&class, jobs, &interrupt);
+    let own = &arguments.class;
+    let csv = csv.filter(|_| may_write(&book, own.csv.as_deref()));
+    let junit = junit.filter(|_| may_write(&book, own.junit.as_deref()));
     let written = write(&book, csv, junit).and(write_reports(&class, &book));
     // A failure to write one output must not prevent the others.
     let printed = if arguments.json {
@@ -59,7 +66,7 @@ pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     kill_all();
     interrupt.check()?;
     written?;
-    ensure!(!class.lacks_students, LACKS_STUDENTS);
+    check_certain(book.sheet().in_doubt(), class.lacks_students)?;
     match (book.failed(), class.submissions.len()) {
         (0, _) => Ok(printed?),
         (failed, all) => {
@@ -67,6 +74,34 @@ pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
             Err(anyhow!("{failed} of {all} did not pass every scenario"))
         }
     }
+}
+
+/// Returns the sandbox with its cells in `folder`, unless the user wants none.
+fn sandbox(
+    arguments: &GradeArguments,
+    class: &Class,
+    folder: &Path,
+) -> Result<Option<Sandbox>, UsageError> {
+    let own = &arguments.class;
+    if own.no_sandbox {
+        return Ok(None);
+    }
+    check_support().map_err(|reason| {
+        UsageError(format!(
+            "cannot confine the submissions: {reason}. With --no-sandbox they run with all your rights, so use it \
+             for your own code, or in a container"
+        ))
+    })?;
+    let named = [&own.submissions, &own.csv, &own.junit, &arguments.logs].into_iter().flatten();
+    let of_teacher: Vec<_> = named.chain(&arguments.scenario).map(PathBuf::as_path).collect();
+    Ok(Some(Sandbox::new(folder, &of_teacher, &class.submissions)))
+}
+
+/// Returns whether a gradebook may go to a file. After a signal, it must not replace that of a whole grading.
+fn may_write(book: &Gradebook, file: Option<&Path>) -> bool {
+    let Some(kept) = file.filter(|file| !book.is_complete() && file.is_file()) else { return true };
+    notify(&format!("{} is unchanged, since the grading is incomplete", kept.display()));
+    false
 }
 
 /// Grades the class until it has finished or a signal asks the process to end.
@@ -90,10 +125,11 @@ fn grade(class: &Arc<Class>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
     {
         let index = finished.submission;
         if book.record(finished) {
-            let (name, points) = (&class.submissions[index].name, book.total(index));
             // The table follows later, so the progress may be lost.
-            writeln!(streams::stderr(), "{name}: {points} of {}", counted(book.maximum(), "point"))
-                .ok();
+            writeln!(streams::stderr(), "{}", book.headline(index)).ok();
+            if let Some(sandbox) = &class.sandbox {
+                sandbox.leave(&class.submissions[index]);
+            }
         }
     }
     book
@@ -104,7 +140,7 @@ fn write(
     csv: Option<OutputFile>,
     junit: Option<OutputFile>,
 ) -> anyhow::Result<()> {
-    let csv = csv.map_or(Ok(()), |file| Ok(file.write(&book.to_csv()?)?));
+    let csv = csv.map_or(Ok(()), |file| Ok(file.write(&book.sheet().to_csv()?)?));
     let junit = junit.map_or(Ok(()), |file| Ok(file.write(&book.to_junit()?)?));
     csv.and(junit)
 }
@@ -115,6 +151,10 @@ fn write_reports(class: &Class, book: &Gradebook) -> anyhow::Result<()> {
     let mut written = Ok(());
     for index in 0..class.submissions.len() {
         let Some(folder) = class.folder(index) else { continue };
+        if !book.has_finished(index) && folder.join(REPORT).exists() {
+            // It is the report of an earlier grading.
+            continue;
+        }
         let report = (REPORT.to_owned(), book.report(index));
         written = written.and(write_folder("--logs", &folder, vec![report]));
     }
@@ -142,8 +182,8 @@ fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Class> 
         .submission
         .iter()
         .map(|own| {
-            let start = StartCommand { line: own.command.clone().into(), folder: None };
-            Submission { name: own.name.clone(), start: Ok(start), notes: Notes::default() }
+            let start = Ok(StartCommand::new(own.command.clone().into(), None));
+            Submission { name: own.name.clone(), start, root: None, notes: Notes::default() }
         })
         .collect();
     let mut unread = Vec::new();
@@ -178,6 +218,8 @@ fn read_class(arguments: &GradeArguments, room: &Room) -> anyhow::Result<Class> 
         repeat: arguments.repeat,
         rerun_options: arguments.rerun_options(),
         notify,
+        sandbox: None,
+        machine: RwLock::default(),
     })
 }
 

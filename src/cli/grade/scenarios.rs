@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::cli::error::UsageError;
+use crate::cli::error::{UsageError, check_unambiguous};
 use crate::cli::learn;
 use crate::cli::output::warn_about;
 use crate::grade::scenario::Scenario;
@@ -23,7 +23,9 @@ pub(crate) fn read(word: &Path) -> anyhow::Result<Scenario> {
         ))
         .into());
     }
-    let scenario = Scenario::of_lesson(learn::read(word)?);
+    let lesson = learn::read(word)?;
+    check_unambiguous(word, &lesson).map_err(|error| UsageError(error.to_string()))?;
+    let scenario = Scenario::of_lesson(lesson);
     if let Some(obstacle) = scenario.obstacle() {
         return Err(UsageError(format!("{}: {obstacle}", word.display())).into());
     }

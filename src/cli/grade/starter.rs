@@ -1,15 +1,12 @@
 //! `epaxos-tui grade --starter`: writes the files with which a student begins.
 
 use std::ffi::OsString;
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::Context;
 use clap::ValueEnum;
 
 use crate::cli::error::UsageError;
-use crate::cli::files::write_folder;
 use crate::cli::output::print;
 use crate::grade::starter::Language;
 use epaxos_protocol::command::shown;
@@ -20,19 +17,13 @@ pub(crate) fn write(language: &OsString, folder: &Path) -> anyhow::Result<()> {
     let unknown = |_| {
         UsageError(format!("no starter is called {}; choose go or python", shown::quoted(&*name)))
     };
-    let files = Language::from_str(&name, true).map_err(unknown)?.files();
-    let mut paths = files.iter().map(|file| folder.join(file.path));
+    let language = Language::from_str(&name, true).map_err(unknown)?;
+    let mut paths = language.files().into_iter().map(|file| folder.join(file.path));
     if let Some(taken) = paths.find(|path| path.symlink_metadata().is_ok()) {
         let message = format!("{} exists already; choose a new folder", taken.display());
         return Err(UsageError(message).into());
     }
-    let contents = files.iter().map(|file| (file.path.to_owned(), file.text.to_owned()));
-    write_folder("--starter", folder, contents.collect())?;
-    for script in files.iter().filter(|file| file.is_executable()) {
-        let path = folder.join(script.path);
-        fs::set_permissions(&path, Permissions::from_mode(0o755))
-            .with_context(|| format!("cannot make {} executable", path.display()))?;
-    }
+    language.write_to(folder).with_context(|| format!("cannot write to {}", folder.display()))?;
     let folder = folder.to_string_lossy();
     let quoted = shlex::try_quote(&folder).unwrap_or(folder.clone());
     Ok(print(&format!(

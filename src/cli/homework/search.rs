@@ -8,7 +8,7 @@ use tempfile::NamedTempFile;
 
 use crate::cli::homework::runs;
 use crate::files::{FileKind, ReadError, read_bytes};
-use crate::inbox::{Content, Item, MAY_BE_CLASS, Notes, Opener, Room, printable};
+use crate::inbox::{Content, Item, MAY_BE_CLASS, Naming, Notes, Opener, Room, listed, printable};
 use epaxos_core::observe::count::size;
 use epaxos_core::timeline::tree::RunTree;
 
@@ -34,26 +34,51 @@ pub(crate) struct Search<'a> {
     take: Take<'a>,
     /// The files with a run that opens.
     sources: Vec<Item>,
-    /// Whether a file or a run has not counted.
-    has_skipped: bool,
+    /// The files that have not counted, or with a run that has not.
+    skipped: Vec<Item>,
     /// The number of runs so far.
     found: usize,
     /// The number of files that could not be read.
     pub unread: usize,
+    /// Whether a link or a token does not open.
+    pub has_damaged: bool,
 }
 
 impl<'a> Search<'a> {
     /// Returns a search that unpacks into `room`, and adds to some notes.
     pub(crate) fn new(room: &'a Room, notes: Notes, take: Take<'a>) -> Self {
         let opener = Opener::new(Some(room), notes);
-        Self { opener, take, sources: Vec::new(), has_skipped: false, found: 0, unread: 0 }
+        Self {
+            opener,
+            take,
+            sources: Vec::new(),
+            skipped: Vec::new(),
+            found: 0,
+            unread: 0,
+            has_damaged: false,
+        }
+    }
+
+    /// Returns the number of files that make the mark.
+    pub(crate) fn sources(&self) -> usize {
+        self.sources.len()
+    }
+
+    /// Puts the mark in doubt if the names of the files suggest several students.
+    pub(crate) fn check_owners(&mut self, naming: &Naming) {
+        if let Some(files) = naming.strangers(&self.sources, &self.skipped) {
+            self.opener.doubt(format!(
+                "{} may be of different students; give each file the name of its student, in the class folder",
+                listed(files)
+            ));
+        }
     }
 
     /// Names the files that make the mark. A single one needs that only beside files that may be of other students.
     pub(crate) fn finish(mut self, may_be_several: bool) -> Notes {
         match &self.sources[..] {
-            [only] if may_be_several && self.has_skipped => {
-                self.opener.doubt(format!("only {only} counts"));
+            [only] if may_be_several && !self.skipped.is_empty() => {
+                self.opener.choose(format!("only {only} counts"));
             }
             [] | [_] => {}
             several => self.opener.count_together(several),
@@ -78,7 +103,7 @@ impl<'a> Search<'a> {
         match result {
             Err(reason) => {
                 self.unread += 1;
-                self.has_skipped = true;
+                self.skipped.push(item.clone());
                 self.opener.note(format!("not read: {reason}"));
             }
             Ok(()) if self.found + self.unread == before && !item.is_mail_text() => {
@@ -132,6 +157,7 @@ impl<'a> Search<'a> {
     fn read_text(&mut self, file: &Item, text: &str) {
         runs::in_text(text, &mut |run| {
             self.found += 1;
+            self.has_damaged |= run.is_err();
             match &run {
                 Err(reason) => self.note(file, reason),
                 Ok(_) if self.sources.last() == Some(file) => {}
@@ -142,7 +168,7 @@ impl<'a> Search<'a> {
     }
 
     fn note(&mut self, file: &Item, remark: &str) {
-        self.has_skipped = true;
+        self.skipped.push(file.clone());
         self.opener.note(format!("{}: {remark}", printable(&file.label)));
     }
 }
@@ -172,7 +198,7 @@ pub(crate) fn in_file(file: &Path, room: &Room) -> (Vec<Found>, Notes) {
     search.read(&whole, 0);
     let is_archive = whole.content() == Content::Archive;
     let mut notes = search.finish(is_archive);
-    let may_be_class = is_archive && !notes.doubts.is_empty();
+    let may_be_class = is_archive && notes.doubts.len() + notes.choices.len() > 0;
     if may_be_class {
         notes.doubts.push(MAY_BE_CLASS.to_owned());
     }

@@ -6,6 +6,7 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::grade::gradebook::spreadsheet::{text_cell, with_byte_order_mark};
 use crate::inbox::Notes;
+use epaxos_core::observe::count::counted;
 
 /// The points of each submission for each task.
 pub(crate) struct MarkSheet {
@@ -16,11 +17,50 @@ pub(crate) struct MarkSheet {
     pub unread: Vec<String>,
 }
 
+/// The mark for one task, or for all.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mark {
+    Points(u32),
+    /// There was nothing to judge, which gives no points.
+    Missing,
+    /// No number may be imported. What was judged has earned this many points.
+    InDoubt(u32),
+}
+
+impl Mark {
+    /// Returns the points that what was judged has earned.
+    pub(crate) fn so_far(self) -> u32 {
+        match self {
+            Self::Points(points) | Self::InDoubt(points) => points,
+            Self::Missing => 0,
+        }
+    }
+
+    /// Returns the points, unless they are in doubt.
+    pub(crate) fn certain(self) -> Option<u32> {
+        (!matches!(self, Self::InDoubt(_))).then(|| self.so_far())
+    }
+
+    fn cell(self) -> String {
+        self.certain().map(|points| points.to_string()).unwrap_or_default()
+    }
+}
+
+impl fmt::Display for Mark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Points(points) => write!(f, "{points}"),
+            Self::Missing => f.write_str("–"),
+            Self::InDoubt(_) => f.write_str("?"),
+        }
+    }
+}
+
 /// The results of a submission.
 pub(crate) struct SheetRow {
     pub name: String,
-    /// The points for each task. `None` if there was nothing to judge.
-    pub points: Vec<Option<u32>>,
+    /// The mark for each task, if the row's files are not in doubt.
+    pub points: Vec<Mark>,
     /// Why it has lost points.
     pub reasons: Vec<String>,
     pub notes: Notes,
@@ -29,16 +69,38 @@ pub(crate) struct SheetRow {
 }
 
 impl SheetRow {
-    fn total(&self) -> u32 {
-        self.points.iter().flatten().sum()
+    /// Returns the mark for each task. A doubt about the files concerns them all.
+    pub(crate) fn marks(&self) -> impl Iterator<Item = Mark> {
+        let is_certain = self.notes.doubts.is_empty();
+        let mark = move |own: &Mark| if is_certain { *own } else { Mark::InDoubt(own.so_far()) };
+        self.points.iter().map(mark)
     }
 
-    /// Returns the reasons in one line. A file that has not counted matters only if points are lost or in doubt.
+    pub(crate) fn total(&self) -> Mark {
+        let sum = self.marks().map(Mark::so_far).sum();
+        let is_certain =
+            self.notes.doubts.is_empty() && self.marks().all(|mark| mark.certain().is_some());
+        if is_certain { Mark::Points(sum) } else { Mark::InDoubt(sum) }
+    }
+
+    /// Returns the sentences about the row. The first one says if its mark is in doubt.
+    pub(crate) fn sentences(&self) -> Vec<String> {
+        let doubt = match self.total() {
+            Mark::InDoubt(points) => {
+                Some(format!("in doubt, with {} so far", counted(points, "point")))
+            }
+            _ => None,
+        };
+        doubt.into_iter().chain(self.reasons.iter().chain(self.notes.all()).cloned()).collect()
+    }
+
+    /// Returns the sentences in one line. A file that has not counted matters only if points are lost or in doubt.
     fn summary(&self) -> String {
-        if self.reasons.is_empty() && self.notes.doubts.is_empty() {
+        let is_plain = self.reasons.is_empty() && self.notes.choices.is_empty();
+        if is_plain && self.total().certain().is_some() {
             return String::new();
         }
-        let all = self.reasons.iter().chain(self.notes.all()).map(|reason| in_one_line(reason));
+        let all = self.sentences().into_iter().map(|sentence| in_one_line(&sentence));
         let mut line = all.collect::<Vec<_>>().join("; ");
         if line.len() > CELL_BYTES_MAX {
             line.truncate(line.floor_char_boundary(CELL_BYTES_MAX));
@@ -61,6 +123,11 @@ impl MarkSheet {
         self.columns.iter().map(|(_, maximum)| maximum).sum()
     }
 
+    /// Returns the number of rows without a total.
+    pub(crate) fn in_doubt(&self) -> usize {
+        self.rows.iter().filter(|row| row.total().certain().is_none()).count()
+    }
+
     /// Returns CSV with one line for each submission.
     pub(crate) fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
         let mut writer = csv::Writer::from_writer(Vec::new());
@@ -68,8 +135,8 @@ impl MarkSheet {
         let head = ["submission", "points", "maximum"].into_iter().chain(tasks);
         writer.write_record(head.chain(["reasons"]).map(text_cell))?;
         for row in &self.rows {
-            let sums = [text_cell(&row.name), row.total().to_string(), self.maximum().to_string()];
-            let points = row.points.iter().map(|points| points.unwrap_or(0).to_string());
+            let sums = [text_cell(&row.name), row.total().cell(), self.maximum().to_string()];
+            let points = row.marks().map(Mark::cell);
             // An arrow alone should not give the file a byte order mark.
             let reasons = text_cell(&row.summary().replace('→', "->"));
             writer.write_record(sums.into_iter().chain(points).chain([reasons]))?;
@@ -83,9 +150,12 @@ impl fmt::Display for MarkSheet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let heads = self.columns.iter().map(|(name, _)| name.clone());
         let mut lines = vec![line("submission", heads, "points".to_owned())];
-        let cell = |points: &Option<u32>| points.map_or("–".to_owned(), |own| own.to_string());
         for row in &self.rows {
-            lines.push(line(&row.name, row.points.iter().map(cell), row.total().to_string()));
+            lines.push(line(
+                &row.name,
+                row.marks().map(|mark| mark.to_string()),
+                row.total().to_string(),
+            ));
         }
         let maximum = self.columns.iter().map(|(_, maximum)| maximum.to_string());
         lines.push(line("maximum", maximum, self.maximum().to_string()));
@@ -102,11 +172,7 @@ impl fmt::Display for MarkSheet {
             writeln!(f)?;
         }
         for row in &self.rows {
-            write_section(
-                f,
-                &row.name,
-                row.reasons.iter().chain(row.notes.all()).chain(&row.remarks),
-            )?;
+            write_section(f, &row.name, row.sentences().iter().chain(&row.remarks))?;
         }
         write_section(f, "Not read", self.unread.iter())
     }

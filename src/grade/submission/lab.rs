@@ -18,6 +18,8 @@ use crate::inbox::{
 pub(crate) struct Found {
     /// The command that starts the replica, or why there is none.
     pub start: Result<StartCommand, String>,
+    /// The upload or the unpacked file that contains the lab.
+    pub root: Option<PathBuf>,
     pub notes: Notes,
     /// The number of labs among which the choice was made.
     pub labs: usize,
@@ -42,12 +44,17 @@ pub(crate) fn find(
         searched: Vec::new(),
         used: Vec::new(),
         failures: Vec::new(),
+        passed_over: Vec::new(),
     };
     let labs = search.in_uploads(name, &uploads);
     let labs = search.without_copies(labs);
     let start = search.start(name, &labs);
     let second_labs = search.name_rivals(&labs, room);
-    Found { start, notes: search.finish(), labs: labs.len() + second_labs }
+    let root = labs.first().map(|lab| {
+        let mut folders = search.searched.iter().map(|folder| &folder.path);
+        folders.find(|folder| lab.path.starts_with(folder)).unwrap_or(&lab.path).clone()
+    });
+    Found { start, root, notes: search.finish(), labs: labs.len() + second_labs }
 }
 
 /// Returns whether a file is only to be read, such as a report.
@@ -87,6 +94,8 @@ struct Search<'a> {
     used: Vec<PathBuf>,
     /// Why files could not be opened.
     failures: Vec<String>,
+    /// The archives that have given way to a folder.
+    passed_over: Vec<Item>,
 }
 
 impl Search<'_> {
@@ -123,13 +132,14 @@ impl Search<'_> {
                 let reason = if is_ordered && *order < chosen.order {
                     "is older than"
                 } else {
+                    self.passed_over.push(item.clone());
                     "gives way to the folder"
                 };
                 let sentence = format!("not graded: {item} {reason} {}", chosen.item);
                 // A file that only has the name of an archive cannot hold another lab.
                 match item.content() {
                     Content::Plain => self.opener.note(sentence),
-                    _ => self.opener.doubt(sentence),
+                    _ => self.opener.choose(sentence),
                 }
                 self.used.push(item.path.clone());
             }
@@ -219,11 +229,15 @@ impl Search<'_> {
     }
 
     fn start(&mut self, name: &str, labs: &[Item]) -> Result<StartCommand, String> {
+        // What could not be read is not wrong.
+        if labs.len() > 1 || labs.is_empty() && !self.failures.is_empty() {
+            self.opener.doubt(NOT_GRADED.to_owned());
+        }
         match (labs, self.line) {
-            ([lab], None) => start_command(&lab.path),
-            ([lab], Some(line)) => {
-                Ok(StartCommand { line: line.to_owned(), folder: Some(lab.path.clone()) })
+            ([lab], None) => {
+                start_command(&lab.path).inspect_err(|_| self.opener.doubt(NOT_GRADED.to_owned()))
             }
+            ([lab], Some(line)) => Ok(StartCommand::new(line.to_owned(), Some(lab.path.clone()))),
             ([], _) if !self.failures.is_empty() => {
                 Err(std::mem::take(&mut self.failures).join("; "))
             }
@@ -255,16 +269,19 @@ impl Search<'_> {
         for folder in &self.searched {
             second.search(folder, 0);
         }
+        for archive in &self.passed_over {
+            second.search_if_readable(archive);
+        }
         let SecondLabs { found, failures, accounted, .. } = second;
         self.used.extend(accounted);
         self.failures.extend(failures);
         if let [lab] = labs
             && found.len() + self.failures.len() > 0
         {
-            self.opener.doubt(format!("graded: {lab}"));
+            self.opener.choose(format!("graded: {lab}"));
         }
         for other in &found {
-            self.opener.doubt(format!("a second lab lies in {other}"));
+            self.opener.doubt(format!("a second lab lies in {other}; keep only one"));
         }
         for failure in &self.failures {
             self.opener.doubt(format!("not read: {failure}"));
@@ -303,6 +320,8 @@ impl Search<'_> {
         self.opener.finish()
     }
 }
+
+const NOT_GRADED: &str = "nothing was graded";
 
 /// A folder with more files is named as a whole.
 const NAMED_FILES_MAX: usize = 5;

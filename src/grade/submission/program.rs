@@ -17,7 +17,7 @@ pub(crate) const PROGRAM: &str = "run";
 pub(crate) fn start_command(folder: &Path) -> Result<StartCommand, String> {
     let launcher = launcher(&folder.join(PROGRAM))?;
     let line = format!("exec {launcher}./{PROGRAM} {{id}} {{config}} {{folder}}");
-    Ok(StartCommand { line: line.into(), folder: Some(folder.to_owned()) })
+    Ok(StartCommand::new(line.into(), Some(folder.to_owned())))
 }
 
 /// Returns the folders with a program that are the fewest levels below a submission.

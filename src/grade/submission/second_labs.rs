@@ -1,6 +1,6 @@
 //! Finds the labs that lie inside or beside the graded one, such as a solution below an untouched starter.
 //!
-//! Only the teacher can tell which one should count, so this search changes no mark.
+//! Only the teacher can tell which one should count, so each one puts the mark in doubt.
 
 use std::ffi::OsStr;
 use std::path::PathBuf;
@@ -64,6 +64,13 @@ impl<'a> SecondLabs<'a> {
         }
     }
 
+    /// Searches an archive beside the graded folder. If it cannot be read, the teacher has unpacked it to repair that.
+    pub(crate) fn search_if_readable(&mut self, archive: &Item) {
+        if let Ok(folder) = self.opener.open(archive, 0) {
+            self.search(&folder, 1);
+        }
+    }
+
     fn search_inside(&mut self, file: &Item, depth: usize) {
         let before = self.found.len() + self.failures.len();
         match self.opener.open(file, depth) {
@@ -82,7 +89,11 @@ impl<'a> SecondLabs<'a> {
         let levels =
             namesakes.map(|sign| if below_root.ends_with(sign) { sign.iter().count() } else { 0 });
         let lab = file.above(levels.max()?)?;
-        file.is_source().then_some(lab)
+        let is_helper = file.name() == PROGRAM
+            && HELPER_FOLDERS.contains(&lab.name())
+            && self.graded.iter().any(|graded| lab.path.parent() == Some(&graded.path))
+            && !SOLUTIONS.iter().any(|solution| lab.path.join(solution).exists());
+        (file.is_source() && !is_helper).then_some(lab)
     }
 
     /// Records a lab, unless it would get the same mark as a graded one.
@@ -95,3 +106,6 @@ impl<'a> SecondLabs<'a> {
         self.found.push(lab);
     }
 }
+
+/// A program in one of these folders of a lab belongs to that lab.
+const HELPER_FOLDERS: [&str; 6] = ["bin", "docker", "scripts", "test", "tests", "tools"];

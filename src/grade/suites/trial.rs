@@ -164,6 +164,12 @@ impl Trial {
         self.cluster.unexpected_exit().map_or(result, |exit| Err(exit.into()))
     }
 
+    /// Returns a time limit, which grows with the idle timeout.
+    pub(crate) fn stretched(&self, limit: Duration) -> Duration {
+        let usual = PATIENCE / PATIENCE_IN_QUIETS;
+        limit.mul_f64(self.setup.quiet.div_duration_f64(usual).max(1.0))
+    }
+
     /// Returns the running replicas, in random order.
     pub(crate) fn replicas(&mut self) -> Vec<ReplicaId> {
         let running = self.cluster.view().ids().filter(|id| self.cluster.is_up(*id));

@@ -1,13 +1,17 @@
-//! A teacher who reads only the CSV file sees each file that has made a mark, or could have.
+//! A mark in doubt is empty. A teacher who reads only the CSV file sees each file that has made a mark, or could have.
 
 use std::fs;
+use std::process::Command;
 
 use predicates::prelude::*;
 use predicates::str::contains;
+use rustix::process::Signal;
 
 use super::packing::{File, docx, file, gzip, mail, tar, zip};
-use super::{GRADE, LESSON, LINK, MARK, Marks, TOKEN, check, lab, telling_program};
+use super::{EMPTY, GRADE, LESSON, LINK, MARK, Marks, TOKEN, check, lab, telling_program};
 use crate::homework::hand_in;
+use crate::support::processes::{Process, in_shell, program_path};
+use crate::support::waiting::wait_for;
 use crate::wide_area::run;
 
 impl Marks {
@@ -36,7 +40,8 @@ fn a_full_mark_names_its_files_unless_it_has_only_one() {
             file("sick/gus.txt", "Sorry"),
         ],
     );
-    assert!(marks.points().iter().all(|(_, points)| *points == 2), "{}", marks.table);
+    let in_doubt = ["late", "packed", "sent", "sick"].map(|name| (name, EMPTY));
+    assert_eq!(marks.points(), [&[("ann", 2)], &in_doubt[..]].concat());
     assert_eq!(marks.rows["ann"].1, "");
     marks.assert_told("late", r#""late/cleo.txt" and "late/more/dan.txt" count together"#);
     for (name, whole) in [("packed", "packed.zip"), ("sent", "sent.eml")] {
@@ -45,6 +50,84 @@ fn a_full_mark_names_its_files_unless_it_has_only_one() {
     for sentence in [r#"only "sick/eve.txt" counts"#, "sick/fay.pdf", "sick/gus.txt"] {
         marks.assert_told("sick", sentence);
     }
+}
+
+#[test]
+fn the_files_of_one_student_keep_their_mark() {
+    let marks = check(
+        MARK,
+        &[
+            file("ann/four-deliveries.txt", LINK),
+            file("ann/Ann - stale read (2).txt", TOKEN),
+            file("ann/report.pdf", "%PDF"),
+            file("ben.zip", zip(&[file("hw1/wins.txt", TOKEN), file("hw1/README.md", "Hello")])),
+            file("cy/mine.txt", TOKEN),
+        ],
+    );
+    assert_eq!(marks.points(), [("ann", 2), ("ben", 1), ("cy", 1)]);
+}
+
+#[test]
+fn a_late_folder_takes_the_marks_that_it_could_change() {
+    let homework = [file("ann.txt", TOKEN), file("ben.txt", TOKEN), file("Late/ann.txt", LINK)];
+    assert_eq!(check(MARK, &homework).points(), [("Late", EMPTY), ("ann", EMPTY), ("ben", 1)]);
+    let labs = [file("ann/run", "false"), file("late 2/ben/run", "false")];
+    assert_eq!(check(GRADE, &labs).points(), [("ann", 0), ("late 2", EMPTY)]);
+}
+
+#[test]
+fn a_folder_replaces_only_an_archive_that_is_damaged_or_the_same() {
+    let mut files = Vec::new();
+    for (name, archive) in
+        [("ann", zip(&lab("one"))), ("ben", b"PK\x03\x04".into()), ("cy", zip(&lab("two")))]
+    {
+        files.extend([
+            file(&format!("{name}/lab/run"), telling_program("one")),
+            file(&format!("{name}.zip"), archive),
+        ]);
+    }
+    assert_eq!(check(GRADE, &files).points(), [("ann", 0), ("ben", 0), ("cy", EMPTY)]);
+}
+
+#[test]
+fn a_tool_that_the_machine_lacks_costs_no_points() {
+    let marks = check(GRADE, &[file("ann/run", "no-such-compiler"), file("ben/run", "false")]);
+    assert_eq!(marks.points(), [("ann", EMPTY), ("ben", 0)]);
+}
+
+#[test]
+fn a_scenario_with_a_near_miss_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    hand_in(folder, "ann/run", "false");
+    for line in ["Expect said: put x 1 = no", "expect no trace: R0 -> R1", ">put y 1"] {
+        fs::write(folder.join("put.lesson"), format!("{LESSON}{line}\n")).unwrap();
+        run(folder, GRADE).code(2).stdout("").stderr(contains("put.lesson: line 12: "));
+        run(folder, "learn --check put.lesson").code(1).stdout("");
+    }
+}
+
+#[test]
+fn an_interrupted_grading_replaces_no_results() {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    fs::write(folder.join("put.lesson"), LESSON).unwrap();
+    hand_in(folder, "ann/run", "echo started; sleep 60");
+    hand_in(folder, "../logs/ann/report.txt", "complete");
+    fs::write(folder.join("points.csv"), "complete").unwrap();
+    let mut command = Command::new(program_path());
+    let line = format!("{GRADE} --csv points.csv --junit new.xml --logs logs");
+    let grading = Process::spawn(command.current_dir(folder).args(line.split(' ')));
+    wait_for("the start", || folder.join("logs/ann/put/replica-0.log").exists().then_some(()));
+    grading.signal(Signal::INT);
+    let (status, table, errors) = grading.end();
+    assert_eq!(in_shell(status), Some(130));
+    assert!(
+        table.contains("ann           ?       ?") && errors.contains("points.csv is unchanged")
+    );
+    let read = |file| fs::read_to_string(folder.join(file)).unwrap();
+    assert_eq!([read("points.csv"), read("logs/ann/report.txt")], ["complete"; 2]);
+    assert!(!read("new.xml").contains("\"points\""));
 }
 
 #[test]
@@ -79,6 +162,7 @@ fn a_starter_does_not_hide_a_second_lab() {
     for command in [GRADE, &format!("{GRADE} --start sh\trun")] {
         let marks = check(command, &files);
         for (name, _, path) in &cases {
+            assert_eq!(marks.rows[*name].0, EMPTY);
             marks.assert_reason(name, "output: starter");
             marks.assert_told(name, &format!("graded: \"{name}\""));
             marks.assert_told(name, &format!("a second lab lies in \"{name}/{path}\""));
@@ -99,6 +183,7 @@ fn the_parts_of_one_lab_are_no_second_lab() {
         file("ann/env/bin/run", ""),
         file("ben/run", telling_program("ben")),
         file("ben/src/replica.py", ""),
+        file("ben/scripts/run", ""),
     ];
     let marks = check(GRADE, &parts);
     for name in ["ann", "ben"] {
@@ -156,7 +241,7 @@ fn a_download_that_is_too_large_gets_advice_and_no_row() {
         run(folder, command).code(1).stdout("").stderr(contains(advice));
     }
     run(folder, "learn --check inbox")
-        .code(1)
+        .code(3)
         .stdout(contains(advice).and(contains("\nann ")).and(contains("\nall").not()))
         .stderr(contains("several students was not read"));
 }

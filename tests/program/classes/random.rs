@@ -7,7 +7,7 @@ use fastrand::Rng;
 use unicode_normalization::UnicodeNormalization;
 
 use super::packing::{File, LINK_TO, docx, file, gzip, in_mailbox, mail, pieces, tar, zip};
-use super::{GRADE, LINK, MARK, TOKEN, check, telling_program};
+use super::{EMPTY, GRADE, LINK, MARK, TOKEN, check, telling_program};
 use crate::support::processes::program_path;
 
 /// The points of a row, and some parts of its reasons.
@@ -179,28 +179,35 @@ fn pool(class: &mut Class, command: &str, work: Work) -> Mark {
         mark.1.extend(class.nest("late", vec![other]));
         // An archive that is not graded is named as a whole.
         class.extras.truncate(extras);
-        return mark;
+        return (EMPTY, mark.1);
     }
     let wins = class.pick([[LINK, TOKEN], [TOKEN, TOKEN], [LINK, "Sorry"]]);
     let works = wins.map(|win| vec![file("work.txt", win)]);
-    (1 + u32::from(wins == [LINK, TOKEN]), class.nest("late", works.into()))
+    (EMPTY, class.nest("late", works.into()))
 }
 
 fn check_class(seed: u64, command: &str, work: Work) {
     let mut class = Class { random: Rng::with_seed(seed), ..Class::default() };
     let mut expected = BTreeMap::new();
     for number in 0..10 {
+        let extras = class.extras.len();
         let (mut files, mut mark) = work(&mut class, number);
         if class.random.u8(..8) == 0 {
             files = vec![file("work.zip", &zip(&files)[..40])];
-            mark = (0, vec!["cannot be unpacked".to_owned()]);
+            mark = (EMPTY, vec!["cannot be unpacked".to_owned()]);
         } else if command == GRADE && class.random.u8(..3) == 0 {
+            mark.0 = EMPTY;
             mark.1.extend(["a second lab lies in".to_owned(), class.second_lab(&mut files)]);
         }
         for _ in 0..class.random.u8(u8::from(files[0].0.contains('/'))..3) {
             files = vec![class.archive(files)];
         }
-        expected.insert(class.hand_in(number, files.remove(0)), mark);
+        let name = class.hand_in(number, files.remove(0));
+        // The missing win may be in a PDF.
+        if command == MARK && mark.0 < 2 && class.extras[extras..].concat().contains(".pdf") {
+            mark.0 = EMPTY;
+        }
+        expected.insert(name, mark);
     }
     expected.insert("late".to_owned(), pool(&mut class, command, work));
     let hidden = format!(".{}", class.extra("txt"));

@@ -132,7 +132,8 @@ fn deep_chain(trial: &mut Trial) -> Checked {
     let [late, builder, first] = leader_and_peers(trial)?;
     let Chain { length, is_read, is_waiting } =
         build_chain(trial, [first, builder, late], links, DEEP_CHAIN_TIME)?;
-    if !trial.deliver_until(|_| true, |trial| trial.open_requests() == 0, EXECUTION_TIME)? {
+    let limit = trial.stretched(EXECUTION_TIME);
+    if !trial.deliver_until(|_| true, |trial| trial.open_requests() == 0, limit)? {
         let unrelated = Operation::get(&trial.new_key());
         let probe = trial.request(late, vec![unrelated]).remove(0).request;
         let is_idle = |trial: &Trial| trial.cluster.origin(&probe).is_some();
@@ -180,7 +181,7 @@ fn build_chain(
         "A Commit from {first} to {late} is late, and a chain of up to {} instances depends on it.",
         links.len()
     ));
-    let deadline = Instant::now() + limit;
+    let deadline = Instant::now() + trial.stretched(limit);
     let mut length = 0;
     let mut write = links[0][0].clone();
     for link in links {
