@@ -47,23 +47,7 @@ pub(crate) fn run(
     let script =
         parse(&read_text(file, FileKind::Script)?).with_context(|| file.display().to_string())?;
     warn_about(file, &script.warnings);
-    let target = match running {
-        Some(config) => {
-            let config = read_config(config, arguments.replicas)?;
-            let options = attach::options(&config, tls, false)?;
-            let files = resources::client_files(2 * options.endpoints.len());
-            resources::require(files, resources::processors())?;
-            ScriptTarget::Running(options, config.spare)
-        }
-        None if tls.ca.is_some() => {
-            let message = "--tls-ca works only with --attach; a new cluster uses no TLS";
-            return Err(UsageError(message.to_owned()).into());
-        }
-        None => {
-            let room = ClusterRoom::require(&script_options(arguments)?, resources::processors())?;
-            ScriptTarget::New(room.into())
-        }
-    };
+    let target = ScriptTarget::of(running, tls, arguments)?;
     let replicas = target.replicas();
     let interrupt = Interrupt::listen()?;
     let ended = interrupt.token().child_token();
@@ -243,6 +227,26 @@ enum ScriptTarget {
 }
 
 impl ScriptTarget {
+    fn of(
+        running: Option<&Path>,
+        tls: &TlsArguments,
+        arguments: &ClusterArguments,
+    ) -> anyhow::Result<Self> {
+        if let Some(config) = running {
+            let config = read_config(config, arguments.replicas)?;
+            let options = attach::options(&config, tls, false)?;
+            let files = resources::client_files(2 * options.endpoints.len());
+            resources::require(files, resources::processors())?;
+            return Ok(Self::Running(options, config.spare));
+        }
+        if tls.ca.is_some() {
+            let message = "--tls-ca works only with --attach; a new cluster uses no TLS";
+            return Err(UsageError(message.to_owned()).into());
+        }
+        let room = ClusterRoom::require(&script_options(arguments)?, resources::processors())?;
+        Ok(Self::New(room.into()))
+    }
+
     fn replicas(&self) -> usize {
         match self {
             Self::New(room) => room.options.replicas,

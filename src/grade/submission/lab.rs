@@ -50,11 +50,11 @@ pub(crate) fn find(
     let labs = search.without_copies(labs);
     let start = search.start(name, &labs);
     let second_labs = search.name_rivals(&labs, room);
-    let root = labs.first().map(|lab| {
+    let top_folder = labs.first().map(|lab| {
         let mut folders = search.searched.iter().map(|folder| &folder.path);
         folders.find(|folder| lab.path.starts_with(folder)).unwrap_or(&lab.path).clone()
     });
-    Found { start, root, notes: search.finish(), labs: labs.len() + second_labs }
+    Found { start, root: top_folder, notes: search.finish(), labs: labs.len() + second_labs }
 }
 
 /// Returns whether a file is only to be read, such as a report.

@@ -55,7 +55,9 @@ fn long_a_list_of_many_pages_shows_one_moment() {
     let is_done = AtomicBool::new(false);
     let lists: Vec<_> = std::thread::scope(|scope| {
         scope.spawn(|| {
-            (0..100).cycle().take_while(|_| !is_done.load(Ordering::Relaxed)).for_each(transfer)
+            while !is_done.load(Ordering::Relaxed) {
+                (0..10).for_each(transfer);
+            }
         });
         let lists = (0..20).map(|_| cluster.command("propose list").output()).collect();
         is_done.store(true, Ordering::Relaxed);

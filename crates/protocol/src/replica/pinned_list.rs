@@ -49,7 +49,7 @@ impl PinnedList {
             if is_write && is_unread && !self.earlier.contains_key(key) {
                 let next = machine.contents_from(Bound::Included(key)).next();
                 let value = next.filter(|(found, _)| found == key).map(|(_, value)| value);
-                self.bytes += ENTRY_BYTES + key.len() + value.as_ref().map_or(0, |own| own.len());
+                self.bytes += ENTRY_BYTES + key.len() + value.as_ref().map_or(0, Value::len);
                 self.earlier.insert(key.clone(), value);
             }
         }
