@@ -24,7 +24,8 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
         rows.filter(|(_, cells)| !is_rule(cells)).partition(|(_, cells)| cells.len() > 1);
     if let Some(pairs) = as_pairs(&rows) {
         return pairs.iter().try_for_each(|(number, cells)| {
-            add_cell(builder, &name(&cells[0]), &name(&cells[1]), &cells[2])
+            let time = cells.get(2).map_or("", String::as_str);
+            add_cell(builder, &name(&cells[0]), &name(&cells[1]), time)
                 .map_err(|reason| format!("line {number}: {reason}"))
         });
     }
@@ -59,10 +60,12 @@ fn is_rule(cells: &[String]) -> bool {
 /// Returns the rows of a table with two sites and a time in each, without its heading.
 fn as_pairs(rows: &[Row]) -> Option<&[Row]> {
     let is_pair = |(_, cells): &Row| match &cells[..] {
-        [_, to, time] => !is_empty(to) && milliseconds(to).is_err() && milliseconds(time).is_ok(),
+        // A wrong or missing time gets its own error.
+        [_, to] | [_, to, _] => !is_empty(to) && milliseconds(to).is_err(),
         _ => false,
     };
-    let pairs = if is_pair(rows.first()?) { rows } else { &rows[1..] };
+    let has_heading = rows.first()?.1.get(2).is_none_or(|time| milliseconds(time).is_err());
+    let pairs = &rows[usize::from(has_heading)..];
     (pairs.len() > 1 && pairs.iter().all(is_pair)).then_some(pairs)
 }
 

@@ -67,6 +67,8 @@ fn an_error_names_its_line_and_cause() {
         (",a,b,c\na,0,#N/A,3", "line 2: \"#N/A\" for b: "),
         ("a b c\na 50 240\nb 50 0 250", "line 2: a has 2 times for 3 sites; write -"),
         (",a,b,c\na,0,240,9\nb,50,0,250", "line 3: b has 50ms to a, but a has 240ms to b"),
+        ("from,to,rtt\na,b,50\na,c,n/a\nb,c,250", "line 3: \"n/a\" for c: "),
+        ("from,to,rtt\na,b,\na,c,240\nb,c,250", "line 2: \"\" for b: "),
         (",a,b,c\na,0,1,3", "the round-trip time b-c is missing"),
     ] {
         let found = parse(text).expect_err(text);
