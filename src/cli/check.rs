@@ -56,10 +56,10 @@ fn report(file: &Path, initial: Option<&Value>) -> anyhow::Result<(CheckReport, 
     let read = || {
         let mut start = Vec::new();
         input.by_ref().take(1 << 16).read_to_end(&mut start).map_err(check::CheckError::from)?;
-        anyhow::ensure!(
-            !start.trim_ascii().is_empty(),
-            "it is empty, so there is nothing to check"
-        );
+        // An empty history may still have its brackets.
+        let is_empty =
+            start.iter().all(|byte| byte.is_ascii_whitespace() || b"[]()".contains(byte));
+        anyhow::ensure!(!is_empty, "it is empty, so there is nothing to check");
         if let Some(reason) = diagnosis::compression(&start) {
             anyhow::bail!(reason);
         }

@@ -114,8 +114,16 @@ pub fn check(mut trace: impl BufRead) -> Result<CheckReport, CheckError> {
 }
 
 impl CheckReport {
-    /// Checks a history of clients in which every key has the value `initial` at first.
-    pub(crate) fn of_history(history: ClientHistory, initial: Option<&command::Value>) -> Self {
+    /// Checks a history of clients in which every key has the value `initial` at first. `None` if no client has called.
+    pub(crate) fn of_history(
+        history: Option<ClientHistory>,
+        initial: Option<&command::Value>,
+    ) -> Self {
+        // A history omits the calls that have certainly failed. These have completed, so they leave no doubt.
+        let lacks_answers = history.as_ref().is_none_or(|ClientHistory { calls, .. }| {
+            !calls.is_empty() && calls.iter().all(|own| own.call.answer.is_none())
+        });
+        let history = history.unwrap_or_default();
         let (verdicts, property) = (history.verdicts_from(initial), Property::Linearizability);
         let with = |wanted| verdicts.iter().filter(move |it| it.verdict == wanted);
         let violations =
@@ -129,8 +137,7 @@ impl CheckReport {
             format!("the operations on {key}: the search for their order exceeded its budget")
         });
         let mut unchecked: Vec<_> = unchecked.collect();
-        // A history without calls has only some that have certainly failed.
-        if !history.calls.is_empty() && history.calls.iter().all(|own| own.call.answer.is_none()) {
+        if lacks_answers {
             unchecked.push("the answers: no call has completed with ok".to_owned());
         }
         let is_decided = unchecked.is_empty() || !violations.is_empty();

@@ -38,15 +38,21 @@ pub(crate) fn is_titled_text(start: &[u8]) -> bool {
 
 /// Reads a history of registers that are empty at first.
 pub fn read(text: &str) -> Result<ClientHistory, String> {
-    read_from(text, None)
+    read_from(text, None).map(Option::unwrap_or_default)
 }
 
-/// Reads a history of registers that have the value `initial` at first.
-pub(crate) fn read_from(text: &str, initial: Option<&Value>) -> Result<ClientHistory, String> {
+/// Reads a history of registers that have the value `initial` at first. Returns `None` if no entry is of a client.
+pub(crate) fn read_from(
+    text: &str,
+    initial: Option<&Value>,
+) -> Result<Option<ClientHistory>, String> {
     let entries = entries::read(text)?;
+    if entries.is_empty() {
+        return Err("the history contains no operation, so nothing to check".to_owned());
+    }
     let of_clients: Vec<_> = entries.iter().filter(|entry| entry.process.is_some()).collect();
     if of_clients.is_empty() {
-        return Err("the history contains no operation, so nothing to check".to_owned());
+        return Ok(None);
     }
     model::ensure_registers(&of_clients, initial.is_some())?;
     let mut reader =
@@ -57,7 +63,7 @@ pub(crate) fn read_from(text: &str, initial: Option<&Value>) -> Result<ClientHis
     let Reader { mut history, open, .. } = reader;
     history.calls.extend(open.into_values().map(|(call, _)| call));
     history.calls.sort_by_key(|call| call.call.asked);
-    Ok(history)
+    Ok(Some(history))
 }
 
 /// Reads one value of a register, in EDN or JSON. A bare word is a string. `None` for `nil`.

@@ -152,7 +152,8 @@ fn a_history_without_any_effect_is_linearizable() {
 fn a_history_without_a_completed_call_confirms_nothing() {
     let unanswered = sequence(&[["write", "1", "1"]]).replace(":ok", ":info");
     check(&unanswered).code(3).stdout(contains("?    linearizability  undecided\nnot checked: "));
-    check("[{:process :nemesis :type :info :f :kill}]").code(1).stderr(contains("no operation"));
+    check("[{:process :nemesis :type :info :f :kill}]").code(3).stdout(contains("undecided"));
+    check("[]\n").code(1).stderr(contains("it is empty"));
 }
 
 #[test]
