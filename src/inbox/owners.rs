@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use crate::inbox::item::{Content, Item};
-use crate::inbox::names::stem;
+use crate::inbox::names::{split_copy, stem};
 
 /// What is known about the names of one row's files.
 pub(crate) struct Naming {
@@ -51,7 +51,8 @@ impl Naming {
         let paths =
             self.uploads.iter().filter_map(|upload| file.label.strip_prefix(upload.as_str()));
         let path = paths.min_by_key(|path| path.len()).unwrap_or_default();
-        let all = path.split('/').map(stem).flat_map(words);
+        let originals: Vec<_> = path.split('/').map(|name| split_copy(name).0).collect();
+        let all = originals.iter().flat_map(|name| words(stem(name)));
         all.filter(|word| !is_in(OF_WORK, word) && !self.own_words.contains(word)).collect()
     }
 }

@@ -80,7 +80,9 @@ fn long_a_link_and_a_token_are_found_in_any_text() {
     let both = format!("{LINK}\n{TOKEN}\nBest wishes\nAda");
     let html = LINK.replace('&', "&amp;").replace('=', "&#61;");
     let mail = |encoding, body: String| {
-        format!("From: a@example.org\r\nContent-Transfer-Encoding: {encoding}\r\n\r\n{body}\r\n")
+        format!(
+            "From: {encoding}@example.org\r\nContent-Transfer-Encoding: {encoding}\r\n\r\n{body}\r\n"
+        )
     };
     let escaped = |text| utf8_percent_encode(text, NON_ALPHANUMERIC);
     let texts = [
