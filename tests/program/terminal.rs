@@ -320,7 +320,7 @@ fn long_copying_uses_the_system_tool_or_the_terminal() {
     std::fs::write(&tool, "#!/bin/sh\nexec sleep 600\n").expect("a tool");
     terminal.keys("y1");
     terminal.wait("Logs");
-    terminal.wait("copied 4 lines with OSC 52");
+    terminal.wait("asked the terminal to copy 4 lines");
     terminal.quit();
     terminal.check_restored();
 }
