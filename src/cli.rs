@@ -135,7 +135,9 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         },
         Some(CliCommand::Bench(arguments)) => bench::run(&arguments),
         Some(CliCommand::Supervise { command }) => supervisor::run(&command),
-        Some(CliCommand::Confine { read, write, command }) => sandbox::run(&read, &write, &command),
+        Some(CliCommand::Confine { list, read, write, command }) => {
+            sandbox::run(&list, &read, &write, &command)
+        }
         Some(CliCommand::Completions { shell }) => Ok(print(&completions::script(shell))?),
         None if arguments.demo => monitor::demo(&arguments.cluster, &arguments.screen),
         None => monitor::run(&arguments.cluster, &arguments.screen),

@@ -214,6 +214,9 @@ pub(crate) enum CliCommand {
     /// Run a command that can use only some files
     #[command(hide = true)]
     Confine {
+        /// Folder that the command may list
+        #[arg(long)]
+        list: Vec<PathBuf>,
         /// File or folder that the command may read
         #[arg(long)]
         read: Vec<PathBuf>,

@@ -149,8 +149,11 @@ impl Sandbox {
         let named: Vec<_> = named.iter().map(|path| resolved(path)).collect();
         let of_others = self.of_commands.iter().filter(|path| !named.contains(path));
         let of_others: Vec<_> = of_others.chain(&self.private).cloned().collect();
+        // Python lists the folder of a script to find its modules, also if the script of another command lies there.
+        let listable = named.iter().filter(|path| path.is_dir()).cloned().collect();
         let named = readable::without(named, &of_others);
         start.rights = Some(Arc::new(Rights {
+            listable,
             readable: [&self.readable[..], &named].concat(),
             writable,
             variables: variables::of_cell(&home, &temporary),
@@ -167,12 +170,13 @@ fn paths_in(line: &OsStr) -> impl Iterator<Item = PathBuf> {
 
 /// Gives up all rights but these, and becomes the command.
 pub(crate) fn run(
+    listable: &[PathBuf],
     readable: &[PathBuf],
     writable: &[PathBuf],
     command: &[OsString],
 ) -> anyhow::Result<()> {
     let (program, arguments) = command.split_first().context("the command is missing")?;
-    kernel::confine(readable, writable).context("cannot confine the submission")?;
+    kernel::confine(listable, readable, writable).context("cannot confine the submission")?;
     let error = Command::new(program).args(arguments).exec();
     Err(anyhow!("cannot start \"{}\": {error}", program.display()))
 }

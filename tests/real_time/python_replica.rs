@@ -11,6 +11,10 @@ use serde_json::Value;
 
 /// Runs these programs through the scenarios in parallel. Returns a report for each pair.
 fn grade(programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
+    grade_with(NO_SANDBOX_OUTSIDE_LINUX, programs, scenarios)
+}
+
+fn grade_with(options: &[&str], programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
     let temporary = tempfile::tempdir().unwrap();
     let mut command = Command::new(program_path());
     command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("assets/grading"));
@@ -24,7 +28,7 @@ fn grade(programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
     command.env("https_proxy", format!("http://{}", proxy.address())).env_remove("no_proxy");
     command.env_remove("NO_PROXY").env("TMPDIR", temporary.path());
     command.env("EPAXOS_PROTO", Path::new(env!("CARGO_MANIFEST_DIR")).join("proto"));
-    let output = command.args(["--jobs", "4"]).args(NO_SANDBOX_OUTSIDE_LINUX).output().unwrap();
+    let output = command.args(["--jobs", "4"]).args(options).output().unwrap();
     let lines = String::from_utf8(output.stdout).unwrap();
     let reports: Vec<_> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let errors = String::from_utf8_lossy(&output.stderr);
@@ -90,7 +94,9 @@ fn a_missing_recovery_is_detected() {
 #[ignore = "needs Python with grpcio-tools"]
 fn the_suite_for_faults_wants_a_recovery_that_keeps_answered_writes() {
     let _alone = alone();
-    let reports = grade(&["replica.py", "flawed.py RecoversNothing"], &["faults"]);
+    // The second program imports the first, which the sandbox would hide from it.
+    let programs = ["replica.py", "flawed.py RecoversNothing"];
+    let reports = grade_with(&["--no-sandbox"], &programs, &["faults"]);
     assert_eq!(reports[0]["passed"], true, "{:#}", reports[0]);
     let last_test = &reports[1]["expectations"][4];
     let reason = last_test["reason"].as_str().unwrap_or_default();

@@ -25,12 +25,15 @@ fn of_machine(report: &str) -> Option<String> {
 
 /// Words of the system, of the starters and of `grade`. A submission that prints them gains no point, only a look by
 /// the teacher.
-const MACHINE_SIGNS: [&str; 13] = [
+const MACHINE_SIGNS: [&str; 15] = [
     "Permission denied",
     "No space left on device",
     "Too many open files",
     // The shell has not found a compiler or an interpreter.
     "exit status: 127",
+    // Python and Node say the same of a module that is missing and of one that the sandbox hides.
+    "No module named",
+    "Cannot find module",
     "this lab needs Go",
     "Go cannot get its modules",
     "neither gRPC nor pip",

@@ -19,8 +19,13 @@ pub(crate) fn check_support() -> Result<(), String> {
 }
 
 /// Confines the calling thread.
-pub(super) fn confine(readable: &[PathBuf], writable: &[PathBuf]) -> anyhow::Result<()> {
+pub(super) fn confine(
+    listable: &[PathBuf],
+    readable: &[PathBuf],
+    writable: &[PathBuf],
+) -> anyhow::Result<()> {
     ruleset()?
+        .add_rules(path_beneath_rules(listable, AccessFs::ReadDir))?
         .add_rules(path_beneath_rules(readable, AccessFs::from_read(NEWEST)))?
         // The files of other processes would show their arguments, such as the seed.
         .add_rules(path_beneath_rules(["/proc/self"], AccessFs::from_read(NEWEST)))?

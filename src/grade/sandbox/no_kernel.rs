@@ -7,6 +7,10 @@ pub(crate) fn check_support() -> Result<(), String> {
     Err("the sandbox needs Linux".to_owned())
 }
 
-pub(super) fn confine(_readable: &[PathBuf], _writable: &[PathBuf]) -> anyhow::Result<()> {
+pub(super) fn confine(
+    _listable: &[PathBuf],
+    _readable: &[PathBuf],
+    _writable: &[PathBuf],
+) -> anyhow::Result<()> {
     check_support().map_err(anyhow::Error::msg)
 }

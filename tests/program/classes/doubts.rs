@@ -91,8 +91,12 @@ fn a_folder_replaces_only_an_archive_that_is_damaged_or_the_same() {
 
 #[test]
 fn a_tool_that_the_machine_lacks_costs_no_points() {
-    let marks = check(GRADE, &[file("ann/run", "no-such-compiler"), file("ben/run", "false")]);
-    assert_eq!(marks.points(), [("ann", EMPTY), ("ben", 0)]);
+    let labs = [
+        file("ann/run", "no-such-compiler"),
+        file("ben/run", "false"),
+        file("cy/run", "echo \"ModuleNotFoundError: No module named 'grpc'\" >&2; exit 1"),
+    ];
+    assert_eq!(check(GRADE, &labs).points(), [("ann", EMPTY), ("ben", 0), ("cy", EMPTY)]);
 }
 
 #[test]

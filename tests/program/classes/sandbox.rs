@@ -86,14 +86,17 @@ fn a_command_reaches_what_it_names_but_not_what_another_one_does() {
     hand_in(
         course,
         "ann.sh",
-        "cat inbox/shared.txt inbox/ben.sh put.lesson >&2 2> /dev/null; exit 1",
+        "(ls . inbox/*.txt; cat inbox/shared.txt inbox/ben.sh put.lesson) >&2 2> /dev/null; exit 1",
     );
     hand_in(course, "ben.sh", "false");
     hand_in(course, "shared.txt", "library\n");
     let mut grade = Command::new(program_path());
     grade.current_dir(course).args(["grade", "put.lesson"]);
     grade.args(["--submission", "ann=sh inbox/ann.sh", "--submission", "ben=sh inbox/ben.sh"]);
-    grade.assert().code(1).stdout(contains("its error output:\n      library\n\n"));
+    grade
+        .assert()
+        .code(1)
+        .stdout(contains("its error output:\n      inbox/shared.txt\n      library\n\n"));
 }
 
 #[test]

@@ -84,7 +84,7 @@ impl<M: StateMachine> Replica<M> {
         let OrderedCopy { draft, parts, .. } = self.orders.copy.as_deref_mut()?;
         draft.as_mut()?.fill(Parts { list: parts, limit: PART_BYTES, wanted: 2 }, &self.store);
         let part = parts.remove(0);
-        self.orders.copy.take_if(|it| it.parts.is_empty());
+        self.orders.copy.take_if(|copy| copy.parts.is_empty());
         Some(part)
     }
 
