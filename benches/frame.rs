@@ -11,7 +11,7 @@ use std::time::Duration;
 use criterion::{BatchSize, Criterion};
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_screens::app::App;

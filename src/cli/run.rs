@@ -25,8 +25,8 @@ use crate::tui::environment::needs_ascii;
 use epaxos_core::check::RunChecker;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::file::{Script, ScriptError};
-use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Unanswered;
 use epaxos_protocol::command::Operation;
 use epaxos_screens::Row;
@@ -46,7 +46,6 @@ pub(crate) fn run(
     // Parses the whole script before it starts the cluster.
     let script =
         parse(&read_text(file, FileKind::Script)?).with_context(|| file.display().to_string())?;
-    warn_about(file, &script.warnings);
     let target = ScriptTarget::of(running, tls, arguments)?;
     let replicas = target.replicas();
     let interrupt = Interrupt::listen()?;

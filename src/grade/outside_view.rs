@@ -11,7 +11,7 @@ use epaxos_core::lesson::play::Scene;
 use epaxos_core::lesson::{BUILT_IN, Lesson, LessonError, LessonStep};
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::{NetworkChange, ScriptCommand};
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::Reply;
 use epaxos_protocol::id::ReplicaId;
@@ -89,15 +89,15 @@ pub(crate) fn expectations(lesson: &Lesson) -> impl Iterator<Item = (usize, &Exp
 /// Says why external replicas cannot follow a command.
 fn obstacle(command: &ScriptCommand) -> Option<&'static str> {
     match command {
-        ScriptCommand::Wake { .. } | ScriptCommand::Clock { .. } | ScriptCommand::Slow { .. } => {
+        ScriptCommand::Wake { .. }
+        | ScriptCommand::Clock { .. }
+        | ScriptCommand::Network(NetworkChange::Slow(_)) => {
             Some("the clock of another program is not controllable; use sleep to let time pass")
         }
         ScriptCommand::Unreachable { .. } => {
             Some("another program finds out itself which replicas it reaches")
         }
-        ScriptCommand::Wipe { .. }
-        | ScriptCommand::Replace { .. }
-        | ScriptCommand::Resize { .. } => {
+        ScriptCommand::Wipe { .. } | ScriptCommand::Members { .. } => {
             Some("the members of another implementation cannot change")
         }
         _ => None,

@@ -187,15 +187,13 @@ fn a_script_restores_transactions_and_lists() {
 }
 
 #[test]
-fn a_branch_that_no_script_can_contain_causes_an_error() {
+fn a_script_can_contain_any_value() {
     let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
     let mut run_tree = RunTree::new(ClusterConfig::new(3));
-    let odd = epaxos_protocol::command::Operation::put("x", "two\nlines");
+    let odd = epaxos_protocol::command::Operation::Put("x".into(), b"two\nlines\xff"[..].into());
     cluster.propose(epaxos_protocol::id::ReplicaId(0), vec![odd]).expect("the replica is up");
     run_tree.record_steps(BranchId::MAIN, &cluster.view().log);
-    let error = BranchFormat::Script.write(&run_tree, BranchId::MAIN).expect_err("two lines");
-    assert!(error.starts_with("a script cannot contain #0"), "{error}");
-    // A recording has no such restriction.
+    check_script(&run_tree, BranchId::MAIN, &cluster);
     let text = recording(&run_tree, BranchId::MAIN).expect("the branch can be written");
     assert_eq!(Recorded::read(&text).expect("a recording").verify(), Ok(()));
 }

@@ -458,7 +458,7 @@ fn trace() -> Vec<String> {
         "settle",
     ] {
         let command =
-            epaxos_core::script::grammar::ScriptCommand::parse(line).expect(line).expect(line);
+            epaxos_core::script::command::ScriptCommand::parse(line).expect(line).expect(line);
         session.perform(&mut cluster, &command).expect(line);
     }
     cluster.view().trace.iter().map(|line| line.to_json(3).to_string()).collect()

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use epaxos_core::check::Property;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::file::Script;
-use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::event::Rule;

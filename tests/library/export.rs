@@ -14,7 +14,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::export::{Format, export};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 

@@ -8,7 +8,7 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::sim::cluster::paced::PacedCluster;
 use epaxos_core::timeline::branch_format::{known, recording};

@@ -10,7 +10,7 @@ use epaxos_core::observe::encoding::{encode, try_decode};
 use epaxos_core::observe::former_names::{Named, former_wording};
 use epaxos_core::observe::query::Query;
 use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::branch_format::recording;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::reader::Recorded;

@@ -4,7 +4,7 @@ use epaxos_core::check::Checker;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::replay_step::ReplayStep;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::goal::Goal;

@@ -9,8 +9,8 @@ use epaxos_core::explain::explain;
 use epaxos_core::explain::question::{About, Question};
 use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_core::observe::view::View;
+use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::file::Script;
-use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::sim::plan::Plan;
@@ -195,12 +195,12 @@ fn questions_are_parsed_as_written() {
     for_each_view(0, 5, |view| {
         for question in questions(view) {
             // Answers about messages and steps do not depend on the observer.
-            let Ok(Some(ScriptCommand::Why(typed))) =
+            let Ok(Some(ScriptCommand::Inspect(Inspection::Why(typed)))) =
                 ScriptCommand::parse(&format!("why {question}"))
             else {
                 panic!("{question} is not a question");
             };
-            assert_eq!(typed.question(), Ok(question));
+            assert_eq!(typed, question);
         }
     });
 }

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::Command;
 
 use epaxos_core::observe::schema::EVENTS;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use serde_json::Value;
 
 use crate::released::{output, released};

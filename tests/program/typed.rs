@@ -60,18 +60,15 @@ fn long_a_load_runs_in_plain_mode_in_a_script_and_in_a_film() {
 }
 
 #[test]
-fn a_doubtful_line_runs_with_a_warning_in_each_front_end() {
+fn a_doubtful_line_is_refused_in_each_front_end() {
     let lines = "SET x “a b”\nsettle;\nget x;\nsettle\n";
     let warning = "the semicolon is part of the text x;";
     let (text, total) = typed(&[], &format!("{lines}QUIT\nput y 1\nsettle\n"));
-    assert!(text.contains(&format!("Warning: {warning}")) && total["proposals"] == 2, "{text}");
+    assert!(text.contains(&format!("Error: {warning}")) && total["proposals"] == 1, "{text}");
 
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("s"), lines).unwrap();
-    run(folder.path(), "run s")
-        .success()
-        .stdout(contains("put x \"a b\" = ok"))
-        .stderr(contains(format!("epaxos-tui: warning: s: line 3: {warning}")));
+    run(folder.path(), "run s").failure().stdout("").stderr(contains(format!("line 3: {warning}")));
 
     fs::write(folder.path().join("a.lesson"), "# A\n## B\nText.\n> get x;\n").unwrap();
     run(folder.path(), "learn --check a.lesson")

@@ -7,9 +7,10 @@ use std::time::Duration;
 use epaxos_core::check::Checker;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::text;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{Replica, ReplyOn};
 use goldenscript::{Argument, Context};
@@ -113,12 +114,13 @@ impl<C: Cluster, Make: FnMut(ClusterConfig) -> Result<C, String>> goldenscript::
             return self.start_cluster(command);
         }
         let words = command.args.iter().map(|argument| match argument {
-            Argument::KeyValue(key, value) => format!("{key}={value}"),
-            Argument::Positional(value) => value.clone(),
+            Argument::KeyValue(key, value) => format!("{key}={}", text(value.as_bytes())),
+            Argument::Positional(value) => text(value.as_bytes()),
             other => unreachable!("unsupported argument: {other:?}"),
         });
-        let command =
-            ScriptCommand::from_words(std::iter::once(command.name.clone()).chain(words))?;
+        let words: Vec<_> = words.collect();
+        let line = format!("{} {}", command.name, words.join(" "));
+        let command = ScriptCommand::parse(&line)?.ok_or("a command has a name")?;
         let cluster = self.cluster.as_mut().ok_or("a scenario must begin with `cluster`")?;
         let answer = self.session.perform(cluster, &command);
         (self.check)(cluster);

@@ -50,7 +50,7 @@ pub mod lesson;
 pub use self::check::{Checker, Property, Violation};
 pub use self::control::cluster::Cluster;
 pub use self::observe::{cluster_event::ClusterConfig, view::View};
-pub use self::script::{file::Script, grammar::ScriptCommand, session::Session};
+pub use self::script::{command::ScriptCommand, file::Script, session::Session};
 pub use self::sim::cluster::SimulatedCluster;
 pub use self::sim::plan::Plan;
 pub use self::sim::simulation::{Finding, SimulationRun, check_random_run};

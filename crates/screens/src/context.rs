@@ -88,7 +88,7 @@ use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 

@@ -15,7 +15,6 @@ use crate::overlay::Overlay;
 use crate::prompt::pasted_lines;
 use crate::render::player;
 use crate::screen_event::ScreenEvent;
-use crate::shell::line;
 use epaxos_core::observe::count::counted;
 
 impl App {
@@ -110,7 +109,6 @@ impl App {
         // The demo has hidden the tips.
         let ends_tips = event.is_input() && !has_ended_demo;
         if event.is_input() {
-            self.context.feedback.warning = None;
             self.context.answers.begin();
             self.echoed = None;
         }
@@ -182,7 +180,6 @@ impl App {
             self.prompt.remember(line);
         }
         self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
-        self.context.feedback.warning = lines.iter().find_map(|line| line::warning(line));
         self.waiting_lines.extend(commands);
     }
 }

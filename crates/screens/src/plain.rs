@@ -18,12 +18,12 @@ use crate::plain::course::{Course, steps};
 use crate::plain::turn::{Turn, Wait, describe_open};
 use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
-use crate::shell::line::{self, Line};
+use crate::shell::line::Line;
 use crate::wins::Wins;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::timeline::branch_format::token;
 
 /// A monitor without a screen. Its front end passes lines and reports, and then takes the lines to print and
@@ -111,12 +111,8 @@ impl PlainMonitor {
         if !self.is_pipe() {
             self.app.prompt.remember(text);
         }
-        let result = self.app.parse(text).and_then(|line| {
-            if let Some(doubt) = line::warning(text) {
-                self.warn(&doubt);
-            }
-            line.map_or(Ok(()), |line| self.execute(line))
-        });
+        let line = self.app.parse(text);
+        let result = line.and_then(|line| line.map_or(Ok(()), |line| self.execute(line)));
         self.app.context.notify_error(result);
         self.app.settle();
         self.tell_feedback();
@@ -362,11 +358,11 @@ impl PlainMonitor {
             || matches!(line.action, Action::NextOr(_)) && !cx.settings.has_lessons;
         match (line.script().cloned(), line.key(), &line.action) {
             // A screen has a window for the answer, and a row for the changes. The cluster prints both.
-            (Some(watch @ ScriptCommand::Watch { .. }), ..) if cx.showing().is_live() => {
+            (Some(watch @ ScriptCommand::Watch(_)), ..) if cx.showing().is_live() => {
                 cx.request(watch);
             }
             // The cluster counts a proposal as open until `settle` has printed its answer.
-            (Some(ScriptCommand::Answered), ..) if cx.showing().is_live() => {
+            (Some(ScriptCommand::Inspect(Inspection::Answered)), ..) if cx.showing().is_live() => {
                 if let Some(open) = self.open_proposals() {
                     return Err(format!("no answer to {open}"));
                 }

@@ -10,6 +10,7 @@ use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::prompt::editing::{Edit, Editor};
 use crate::shell::completion;
 use crate::shell::completion::KnownNames;
+use epaxos_core::observe::quoting;
 use epaxos_protocol::command::shown;
 
 /// An input line with a history and completion.
@@ -18,12 +19,19 @@ pub struct Prompt {
     input: Input,
     editor: Editor,
     history: VecDeque<String>,
-    /// The visible line of the history, and the draft that it replaced.
-    browsing: Option<(usize, String)>,
+    browsing: Option<Browsing>,
     completion: Option<Completion>,
     error: Option<PromptError>,
     /// Whether new text replaces the line.
     selected: bool,
+}
+
+/// A walk through the history. Each line keeps its edits until the walk ends.
+#[derive(Clone, Debug)]
+struct Browsing {
+    /// The lines of the history, and then the draft.
+    lines: Vec<String>,
+    shown: usize,
 }
 
 /// The reason why a line was rejected.
@@ -68,7 +76,6 @@ impl Prompt {
         self.set("");
         self.insert(text);
         self.input.handle(InputRequest::SetCursor(cursor));
-        self.browsing = None;
     }
 
     /// Returns the number of columns to scroll, so that the cursor is visible within `width`
@@ -127,7 +134,6 @@ impl Prompt {
             self.completion = None;
             if self.text() != before {
                 self.error = None;
-                self.browsing = None;
             }
         }
     }
@@ -204,25 +210,26 @@ impl Prompt {
 
     /// Shows the previous line of the history.
     pub(crate) fn back(&mut self) {
-        let (index, draft) = match self.browsing.take() {
-            Some((index, draft)) => (index.saturating_sub(1), draft),
-            None => (self.history.len().saturating_sub(1), self.text().to_owned()),
-        };
-        let Some(line) = self.history.get(index).cloned() else { return };
-        self.set(&line);
-        self.browsing = Some((index, draft));
+        self.browse(-1);
     }
 
     /// Shows the next line of the history, or the draft after the last one.
     pub(crate) fn forward(&mut self) {
-        let Some((index, draft)) = self.browsing.take() else { return };
-        match self.history.get(index + 1).cloned() {
-            Some(line) => {
-                self.set(&line);
-                self.browsing = Some((index + 1, draft));
-            }
-            None => self.set(&draft),
+        self.browse(1);
+    }
+
+    fn browse(&mut self, by: isize) {
+        let Browsing { mut lines, shown } = self.browsing.take().unwrap_or_else(|| Browsing {
+            lines: self.history.iter().cloned().chain([String::new()]).collect(),
+            shown: self.history.len(),
+        });
+        self.text().clone_into(&mut lines[shown]);
+        let next = shown.saturating_add_signed(by).min(lines.len() - 1);
+        if next != shown {
+            self.set(&lines[next]);
         }
+        // At the draft, the next walk must see the lines that clicks add to the history.
+        self.browsing = (next < lines.len() - 1).then_some(Browsing { lines, shown: next });
     }
 
     /// Completes the word before the cursor with the common prefix of all candidates. A repeated
@@ -318,10 +325,8 @@ fn error_span(line: &str, message: &str) -> (usize, usize) {
             }
         }
     }
-    match line.rfind(['\'', '"']) {
-        Some(quote) if shlex::split(line).is_none() => (quote, line.len()),
-        _ => (line.len(), line.len()),
-    }
+    let open = quoting::words(line).find(|word| word.is_open);
+    (open.map_or(line.len(), |word| word.start), line.len())
 }
 
 /// The maximum number of lines in the history.
@@ -370,6 +375,10 @@ mod tests {
         prompt.back();
         prompt.back();
         assert_eq!(prompt.text(), "put x 1");
+        type_in(&mut prompt, "0");
+        prompt.forward();
+        prompt.back();
+        assert_eq!(prompt.text(), "put x 10");
         prompt.forward();
         prompt.forward();
         assert_eq!(prompt.text(), "dr");
@@ -384,7 +393,7 @@ mod tests {
         let wrong_part = |line: &str| {
             let mut prompt = Prompt::default();
             type_in(&mut prompt, line);
-            let error = epaxos_core::script::grammar::ScriptCommand::parse(line).expect_err(line);
+            let error = epaxos_core::script::command::ScriptCommand::parse(line).expect_err(line);
             prompt.reject(error.to_string());
             assert_eq!(prompt.text(), line);
             let (start, end) = prompt.error().expect("the line was rejected").span;

@@ -4,8 +4,7 @@ use crate::monitor::Monitor;
 use crate::run::first_conditions;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{BUILT_IN, Lesson};
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::load::LoadWord;
+use epaxos_core::script::command::{Burst, ScriptCommand};
 use epaxos_core::timeline::link::{Link, LinkedLesson};
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_protocol::command::shown;
@@ -156,12 +155,11 @@ fn is_short(lesson: &Lesson) -> bool {
     let (mut commands, mut seconds, mut rate) = (0.0, 0.0, 0.0);
     for (_, command) in lesson.steps.iter().flat_map(|step| &step.commands) {
         match command {
-            ScriptCommand::Burst { count, .. } => commands += f64::from(*count),
-            ScriptCommand::Load { rate: Some(LoadWord::Rate(new)), .. } => {
-                rate = f64::from(new.thousandths) / 1e3;
+            ScriptCommand::Burst(Burst { count, .. }) => commands += f64::from(*count),
+            ScriptCommand::Load(load) => {
+                rate = load.map_or(0.0, |load| f64::from(load.rate.thousandths) / 1e3);
             }
-            ScriptCommand::Load { rate: Some(LoadWord::Off), .. } => rate = 0.0,
-            ScriptCommand::Sleep { duration } => {
+            ScriptCommand::Sleep(duration) => {
                 seconds += duration.as_secs_f64();
                 commands += duration.as_secs_f64() * rate;
             }

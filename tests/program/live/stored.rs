@@ -4,7 +4,7 @@ use std::path::Path;
 
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::{BranchFormat, known};
 use epaxos_core::timeline::reader::Recorded;

@@ -1,7 +1,7 @@
 //! Replicas that communicate over gRPC propose sweeps, and the monitor follows them.
 
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::BranchFormat;
 use epaxos_core::timeline::reader::Recorded;

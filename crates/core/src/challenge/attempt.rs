@@ -13,7 +13,7 @@ use crate::observe::count::counted;
 use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::ReplayStep;
 use crate::observe::view::View;
-use crate::script::grammar::ScriptCommand;
+use crate::script::command::ScriptCommand;
 use crate::script::session::{self, Session};
 use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::tree::{BranchId, RunTree};

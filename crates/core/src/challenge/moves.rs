@@ -4,8 +4,7 @@ use std::fmt;
 
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::observe::view::View;
-use crate::script::grammar::ScriptCommand;
-use crate::script::words::DupTarget;
+use crate::script::command::ScriptCommand;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;
@@ -52,7 +51,7 @@ impl AllowedMove {
             "wake" => (MoveKind::Wake, None),
             "crash" => (MoveKind::Crash, None),
             "restart" => (MoveKind::Restart, None),
-            _ => ScriptCommand::parse(text).ok().flatten().and_then(at_replica).ok_or_else(|| {
+            _ => ScriptCommand::parse_literally(text).ok().flatten().and_then(at_replica).ok_or_else(|| {
                 format!(
                     "\"{text}\" is no move; use deliver, drop, dup, wake, crash or restart, or a \
                      whole command, such as crash R0 or put x 1 @R2"
@@ -144,16 +143,15 @@ fn at_replica(command: ScriptCommand) -> Option<(MoveKind, Option<ReplicaId>)> {
         ScriptCommand::Wake { replica } => Some((MoveKind::Wake, Some(replica))),
         ScriptCommand::Crash { replica } => Some((MoveKind::Crash, Some(replica))),
         ScriptCommand::Restart { replica } => Some((MoveKind::Restart, Some(replica))),
-        other => other.proposal().map(|(proposal, at)| (MoveKind::Propose(proposal.operation), at)),
+        other => other
+            .proposal()
+            .map(|(proposal, at)| (MoveKind::Propose(proposal.operation.clone()), at)),
     }
 }
 
 /// Whether a command does nothing but cause steps that a challenge could allow.
 pub(super) fn makes_moves(command: &ScriptCommand) -> bool {
     use ScriptCommand::{Deliver, Drop, Dup, Round, Step};
-    let is_about_messages = matches!(
-        command,
-        Deliver { .. } | Drop { .. } | Dup { first: DupTarget::Term(_), .. } | Step { .. } | Round
-    );
+    let is_about_messages = matches!(command, Deliver(_) | Drop(_) | Dup(_) | Step(_) | Round);
     is_about_messages || at_replica(command.clone()).is_some()
 }

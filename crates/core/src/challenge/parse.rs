@@ -7,7 +7,7 @@ use crate::challenge::{Challenge, text_of};
 use crate::explain::question::Question;
 use crate::lesson::near_miss::{resembled_setting, typed_arrows};
 use crate::lesson::{Lesson, LessonError, LessonStep};
-use crate::script::grammar::ScriptCommand;
+use crate::script::command::{Inspection, ScriptCommand};
 use crate::timeline::goal::Goal;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::removed::RemovedRule;
@@ -183,7 +183,7 @@ fn check_steps(steps: &[LessonStep]) -> Result<(), LessonError> {
 
 fn question(words: &str) -> Result<Question, String> {
     match ScriptCommand::parse(&format!("why {words}")).map_err(|error| error.to_string())? {
-        Some(ScriptCommand::Why(asked)) => asked.question(),
+        Some(ScriptCommand::Inspect(Inspection::Why(question))) => Ok(question),
         _ => Err("why needs a question, such as R0.0 path".to_owned()),
     }
 }

@@ -141,7 +141,7 @@ impl Question {
     }
 
     /// Returns the instances that the question names.
-    pub(crate) fn instances(&self) -> Vec<InstanceId> {
+    pub fn instances(&self) -> Vec<InstanceId> {
         match self.about {
             About::Instance(id)
             | About::Path(id)

@@ -376,7 +376,7 @@ mod tests {
     use super::*;
     use crate::control::cluster::Cluster;
     use crate::observe::cluster_event::ClusterConfig;
-    use crate::script::grammar::ScriptCommand;
+    use crate::script::command::ScriptCommand;
     use crate::script::session::Session;
     use crate::sim::cluster::SimulatedCluster;
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::control::cluster::Cluster;
 use crate::observe::former_names::former_wording;
-use crate::script::grammar::ScriptCommand;
+use crate::script::command::{Inspection, ScriptCommand};
 use crate::script::session::Session;
 
 /// A claim that a number of lines from a source contain a text.
@@ -52,7 +52,9 @@ impl Expectation {
             "said" => LineSource::Output,
             "trace" => LineSource::Trace,
             command => match ScriptCommand::parse(command).map_err(|error| error.to_string())? {
-                Some(ScriptCommand::Help { .. }) | None => return Err(SYNTAX.to_owned()),
+                Some(ScriptCommand::Inspect(Inspection::Help(_))) | None => {
+                    return Err(SYNTAX.to_owned());
+                }
                 Some(command) if command.is_read_only() => LineSource::Query(command),
                 Some(command) => {
                     return Err(format!(

@@ -22,7 +22,7 @@ pub mod side_pane;
 use crate::lesson::expectation::Expectation;
 use crate::lesson::side_pane::SidePane;
 use crate::observe::cluster_event::ClusterConfig;
-use crate::script::grammar::ScriptCommand;
+use crate::script::command::ScriptCommand;
 
 pub use crate::lesson::markup::{Emphasis, TextLine};
 

@@ -2,7 +2,7 @@
 
 use crate::lesson::LessonError;
 use crate::lesson::expectation::Expectation;
-use crate::script::grammar::ScriptCommand;
+use crate::script::command::ScriptCommand;
 
 /// Returns a warning about a line that the parser takes for prose.
 pub(super) fn near_miss(text: &str) -> Option<String> {

@@ -33,6 +33,7 @@ pub mod network;
 mod past_conditions;
 mod perspective;
 pub mod query;
+pub mod quoting;
 pub mod replay_step;
 mod replica_view;
 pub mod results;

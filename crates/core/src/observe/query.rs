@@ -8,8 +8,10 @@ use serde::{Deserialize, Serialize};
 use crate::observe::fields::EventFields;
 use crate::observe::former_names::Named;
 use crate::observe::log::EntryId;
+use crate::observe::quoting::{self, Word};
 use crate::observe::schema;
 use epaxos_protocol::command::shown::quoted;
+use epaxos_protocol::command::text;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Path, Phase};
 use epaxos_protocol::message::MessageKind;
@@ -85,20 +87,20 @@ impl fmt::Display for Relation {
 impl Query {
     /// Parses any text. A word that is not a valid term matches as text.
     pub fn parse(query: &str) -> Self {
-        let words = query.split_whitespace().filter_map(split_negation);
-        let term = |(negated, word): (bool, &str)| QueryTerm {
-            negated,
-            test: Test::from(word.to_owned()),
+        let term = |word: Word| {
+            let text = word.text();
+            let (negated, test) = split_negation(&text)?;
+            Some(QueryTerm { negated, test: Test::from(test.to_owned()) })
         };
-        Self { terms: words.map(term).collect() }
+        Self { terms: quoting::words(query).filter_map(term).collect() }
     }
 
     /// Explains why the first invalid term, such as `path=medium`, matches only as text. Ignores terms
     /// that still lack a value.
     pub fn advice(text: &str) -> Option<String> {
-        let words = text.split_whitespace().filter_map(split_negation);
-        let mut finished = words.filter(|(_, word)| !word.ends_with([':', '=', '>', '<']));
-        finished.find_map(|(_, word)| Test::parse(word).err())
+        let is_finished = |word: &Word| !word.text().ends_with([':', '=', '>', '<']);
+        let mut finished = quoting::words(text).filter(is_finished);
+        finished.find_map(|word| Test::parse(split_negation(&word.text())?.1).err())
     }
 
     /// Parses one term, and rejects invalid ones: a breakpoint must not silently match as text.
@@ -263,7 +265,11 @@ impl fmt::Display for Query {
 impl fmt::Display for QueryTerm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let negated = if self.negated { "!" } else { "" };
-        write!(f, "{negated}{}", self.test)
+        match &self.test {
+            Test::Key(key) => write!(f, "{negated}key={}", text(key.as_bytes())),
+            Test::Word(word) => write!(f, "{negated}{}", text(word.as_bytes())),
+            test => write!(f, "{negated}{test}"),
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::control::cluster::Cluster;
 use crate::control::load::LoadGenerator;
-use crate::script::words::BurstOption;
+use crate::script::command::Burst;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 
@@ -10,18 +10,9 @@ use epaxos_protocol::id::ReplicaId;
 /// writes to the shared key are evenly spread.
 pub(super) fn proposals(
     cluster: &impl Cluster,
-    count: u32,
-    options: &[BurstOption],
+    Burst { count, keys, conflict: percent }: Burst,
     first_value: u64,
 ) -> Result<Vec<(ReplicaId, Operation)>, String> {
-    let mut keys = 10;
-    let mut percent = 0;
-    for option in options {
-        match option {
-            BurstOption::Keys(given) => keys = *given,
-            BurstOption::Conflict(given) => percent = *given,
-        }
-    }
     let view = cluster.view();
     // A replica that refuses its write would end the burst halfway.
     let takes_writes = |id: &ReplicaId| {

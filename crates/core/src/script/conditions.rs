@@ -2,10 +2,10 @@
 
 use crate::observe::links::{LinkId, PerLink};
 use crate::observe::network::NetworkConditions;
+use crate::script::command::ScriptCommand;
 use crate::script::faults::{self, check_rule_count};
-use crate::script::grammar::ScriptCommand;
 use crate::script::topology;
-use crate::script::words::{MessageSelector, delay_word};
+use crate::script::words::delay_word;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the commands that create these conditions in a new cluster. Omits breakpoints, because
@@ -57,25 +57,16 @@ pub(crate) fn from_commands<T: AsRef<str>>(
         let command = ScriptCommand::parse(line).map_err(|error| error.to_string())?;
         match command.ok_or_else(|| "the command is empty".to_owned())? {
             ScriptCommand::Pause => conditions.paused = true,
-            ScriptCommand::Hold { which } => match MessageSelector::from_terms(&which)? {
-                MessageSelector::Filter(filter) => {
-                    check_rule_count(conditions.holds.len())?;
-                    conditions.holds.push(filter);
-                }
-                MessageSelector::Id(id) => return Err(format!("{id} is a message, not a rule")),
-            },
-            command @ (ScriptCommand::Cut { .. }
-            | ScriptCommand::Loss { .. }
-            | ScriptCommand::Dup { .. }
-            | ScriptCommand::Delay { .. }
-            | ScriptCommand::Topology { .. }
-            | ScriptCommand::Slow { .. }
-            | ScriptCommand::Seed { .. }) => {
+            ScriptCommand::Hold(rule) => {
+                check_rule_count(conditions.holds.len())?;
+                conditions.holds.push(rule);
+            }
+            ScriptCommand::Network(change) => {
                 let is_unknown = |id: &ReplicaId| id.index() >= replicas;
-                if let Some(id) = faults::named(&command).into_iter().find(is_unknown) {
+                if let Some(id) = change.replicas().into_iter().find(is_unknown) {
                     return Err(format!("unknown replica {id}"));
                 }
-                conditions = faults::changed(&command, &conditions, replicas)?;
+                conditions = faults::changed(&change, &conditions, replicas)?;
             }
             other => return Err(format!("\"{other}\" does not set network conditions")),
         }

@@ -1,48 +1,31 @@
 //! Applies the commands for faults of links to the network conditions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use crate::observe::links::{Delay, LinkId};
 use crate::observe::network::NetworkConditions;
-use crate::observe::slow_motion::SlowMotion;
-use crate::script::grammar::ScriptCommand;
-use crate::script::topology;
-use crate::script::words::{Duplication, PartitionWord, Scope, link};
+use crate::script::command::{NetworkChange, Scope};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
-/// Returns the network conditions after a command, or the reason of its failure. Other commands
-/// than those for faults change nothing.
+/// Returns the network conditions after a change, or the reason of its failure.
 pub(super) fn changed(
-    command: &ScriptCommand,
+    change: &NetworkChange,
     conditions: &NetworkConditions,
     replicas: usize,
 ) -> Result<NetworkConditions, String> {
     let mut conditions = conditions.clone();
-    match command {
-        ScriptCommand::Partition { groups } => conditions.cuts = partition(groups, replicas)?,
-        ScriptCommand::Cut { from, to } => conditions.cuts.extend(link(Some(*from), Some(*to))?),
-        ScriptCommand::Uncut { from, to } => {
-            uncut(&mut conditions, LinkId { from: *from, to: *to })?;
-        }
-        ScriptCommand::Heal { from, to } => heal(&mut conditions, link(*from, *to)?),
-        ScriptCommand::Loss { percent, from, to } => {
-            conditions.loss.set(link(*from, *to)?, *percent);
-        }
-        ScriptCommand::Dup { first, rest } => {
-            if let Duplication::Share(percent, link) = Duplication::from_words(*first, rest)? {
-                conditions.duplicates.set(link, percent);
-            }
-        }
-        ScriptCommand::Delay { delay, on } => {
-            set_delay(&mut conditions, Scope::from_words(on)?, *delay)?;
-        }
-        ScriptCommand::Topology { sites } => {
-            conditions.topology = topology::from_words(sites)?.map(Into::into);
-        }
-        ScriptCommand::Slow { duration } => conditions.slow = duration.unwrap_or(SlowMotion::USUAL),
-        ScriptCommand::Seed { seed } => conditions.seed = *seed,
-        _ => {}
+    match *change {
+        NetworkChange::Partition(ref sides) => conditions.cuts = partition(sides, replicas),
+        NetworkChange::Cut(link) => _ = conditions.cuts.insert(link),
+        NetworkChange::Uncut(link) => uncut(&mut conditions, link)?,
+        NetworkChange::Heal(link) => heal(&mut conditions, link),
+        NetworkChange::Loss(percent, link) => conditions.loss.set(link, percent),
+        NetworkChange::Dup(percent, link) => conditions.duplicates.set(link, percent),
+        NetworkChange::Delay(delay, scope) => set_delay(&mut conditions, scope, delay)?,
+        NetworkChange::Topology(ref sites) => conditions.topology.clone_from(sites),
+        NetworkChange::Slow(motion) => conditions.slow = motion,
+        NetworkChange::Seed(seed) => conditions.seed = seed,
     }
     Ok(conditions)
 }
@@ -66,34 +49,6 @@ pub(super) fn healed(
     };
     let all = ReplicaId::all(replicas).map(|to| (to, healed(to)));
     all.filter(|(_, from)| !from.is_empty()).collect()
-}
-
-/// Returns the replicas named in a command for faults.
-pub(super) fn named(command: &ScriptCommand) -> Vec<ReplicaId> {
-    let of_scope = |scope| match scope {
-        Ok(Scope::Link(Some(LinkId { from, to }))) => vec![from, to],
-        Ok(Scope::Messages(filter)) => [filter.from, filter.to].into_iter().flatten().collect(),
-        Ok(Scope::Link(None)) | Err(_) => vec![],
-    };
-    match command {
-        ScriptCommand::Partition { groups } => {
-            let replica = |side: &PartitionWord| match side {
-                PartitionWord::Replica(replica) => Some(*replica),
-                PartitionWord::Separator => None,
-            };
-            groups.iter().filter_map(replica).collect()
-        }
-        ScriptCommand::Cut { from, to } | ScriptCommand::Uncut { from, to } => vec![*from, *to],
-        ScriptCommand::Heal { from, to } | ScriptCommand::Loss { from, to, .. } => {
-            [*from, *to].into_iter().flatten().collect()
-        }
-        ScriptCommand::Dup { first, rest } => match Duplication::from_words(*first, rest) {
-            Ok(Duplication::Share(_, Some(LinkId { from, to }))) => vec![from, to],
-            _ => vec![],
-        },
-        ScriptCommand::Delay { on, .. } => of_scope(Scope::from_words(on)),
-        _ => vec![],
-    }
 }
 
 fn uncut(conditions: &mut NetworkConditions, link: LinkId) -> Result<(), String> {
@@ -140,22 +95,10 @@ fn set_delay(conditions: &mut NetworkConditions, scope: Scope, delay: Delay) -> 
 }
 
 /// Returns the links between replicas on different sides, in both directions.
-fn partition(groups: &[PartitionWord], replicas: usize) -> Result<BTreeSet<LinkId>, String> {
-    let mut group = 0;
-    let mut groups_of = BTreeMap::new();
-    for side in groups {
-        match side {
-            PartitionWord::Separator => group += 1,
-            PartitionWord::Replica(replica) => {
-                if groups_of.insert(*replica, group).is_some() {
-                    return Err(format!("{replica} can be on one side only"));
-                }
-            }
-        }
-    }
+fn partition(sides: &[Vec<ReplicaId>], replicas: usize) -> BTreeSet<LinkId> {
     // All unnamed replicas together form one more side.
-    let side = |replica: ReplicaId| groups_of.get(&replica).copied().unwrap_or(group + 1);
-    Ok(LinkId::all(replicas).filter(|link| side(link.from) != side(link.to)).collect())
+    let side = |replica: ReplicaId| sides.iter().position(|side| side.contains(&replica));
+    LinkId::all(replicas).filter(|link| side(link.from) != side(link.to)).collect()
 }
 
 /// Fails if [`RULES_MAX`] rules of one kind exist already. The limit bounds two costs: a recording

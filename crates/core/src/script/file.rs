@@ -1,15 +1,12 @@
 //! Parses a script file: one command per line. A script runs only if every line is valid.
 
-use crate::script::grammar::ScriptCommand;
-use crate::script::typed::TypedLine;
+use crate::script::command::ScriptCommand;
 
 /// A parsed script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Script {
     /// The commands, each with its line number, from 1.
     pub commands: Vec<(usize, ScriptCommand)>,
-    /// The valid lines that may not do what their author meant.
-    pub warnings: Vec<ScriptError>,
 }
 
 /// An invalid line of a script.
@@ -25,15 +22,13 @@ pub struct ScriptError {
 impl Script {
     /// Parses a script. Skips empty lines and comments, which start with `#`.
     pub fn parse(text: &str) -> Result<Self, ScriptError> {
-        let (mut commands, mut warnings) = (Vec::new(), Vec::new());
+        let mut commands = Vec::new();
         for (line, text) in (1..).zip(text.lines()) {
-            let typed = TypedLine::parse(text)
+            let command = ScriptCommand::parse(text)
                 .map_err(|error| ScriptError { line, reason: error.to_string() })?;
-            let Some(TypedLine { command, warning }) = typed else { continue };
-            commands.push((line, command));
-            warnings.extend(warning.map(|reason| ScriptError { line, reason }));
+            commands.extend(command.map(|command| (line, command)));
         }
-        Ok(Self { commands, warnings })
+        Ok(Self { commands })
     }
 }
 

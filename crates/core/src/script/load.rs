@@ -1,18 +1,16 @@
 //! The command `load`: its arguments, and its output.
 
-use std::fmt;
 use std::str::FromStr;
 
 use crate::control::cluster::Cluster;
 use crate::control::load::LoadProgress;
-use crate::control::request::ScriptResult;
 use crate::observe::count::counted;
-use crate::observe::load::{LoadRate, LoadSettings};
+use crate::observe::load::LoadRate;
 use crate::script::words::percent;
 
 /// The first argument of `load`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LoadWord {
+pub(super) enum LoadWord {
     /// Start a load with this rate.
     Rate(LoadRate),
     /// Stop the load.
@@ -47,18 +45,9 @@ impl FromStr for LoadWord {
     }
 }
 
-impl fmt::Display for LoadWord {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Rate(rate) => rate.fmt(f),
-            Self::Off => f.write_str("off"),
-        }
-    }
-}
-
 /// The percentage of a load that uses the shared key, written `conflict=20`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ConflictWord(pub u32);
+pub(super) struct ConflictWord(pub u32);
 
 impl FromStr for ConflictWord {
     type Err = String;
@@ -69,28 +58,7 @@ impl FromStr for ConflictWord {
     }
 }
 
-impl fmt::Display for ConflictWord {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "conflict={}", self.0)
-    }
-}
-
-/// Starts, replaces or stops the load. Without a rate, describes it.
-pub(super) fn perform(
-    cluster: &mut impl Cluster,
-    rate: Option<LoadWord>,
-    conflict: Option<ConflictWord>,
-) -> ScriptResult {
-    let conflict = conflict.map_or(0, |word| word.0);
-    match rate {
-        Some(LoadWord::Rate(rate)) => cluster.set_load(Some(LoadSettings { rate, conflict }))?,
-        Some(LoadWord::Off) => cluster.set_load(None)?,
-        None => return Ok(vec![describe(cluster)]),
-    }
-    Ok(vec![])
-}
-
-fn describe(cluster: &impl Cluster) -> String {
+pub(super) fn describe(cluster: &impl Cluster) -> String {
     let Some((load, generator)) = cluster.view().load.zip(cluster.load_generator()) else {
         return "no load runs; load 5/s conflict=20 starts one".to_owned();
     };

@@ -1,47 +1,15 @@
 //! The commands `wipe`, `replace` and `resize`.
 
-use std::fmt;
-use std::str::FromStr;
 use std::sync::Arc;
 
 use crate::control::cluster::Cluster;
 use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
 use crate::control::request::ScriptResult;
 use crate::observe::view::View;
-use crate::script::words::At;
 use epaxos_protocol::epoch::{Incarnation, Membership, Standing};
 use epaxos_protocol::host::HostError;
-use epaxos_protocol::id::{ParseIdError, ReplicaId};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
-
-/// An argument of `replace`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReplaceWord {
-    /// A replica to replace.
-    Replica(ReplicaId),
-    /// The replica that receives the request.
-    At(ReplicaId),
-}
-
-impl FromStr for ReplaceWord {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        if text.starts_with('@') || text.starts_with("at=") {
-            return text.parse().map(|At(id)| Self::At(id));
-        }
-        text.parse().map(Self::Replica).map_err(|error: ParseIdError| error.to_string())
-    }
-}
-
-impl fmt::Display for ReplaceWord {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Replica(id) => write!(f, "{id}"),
-            Self::At(id) => write!(f, "@{id}"),
-        }
-    }
-}
 
 pub(super) fn wipe(cluster: &mut impl Cluster, replica: ReplicaId) -> ScriptResult {
     if cluster.has_lasting_data() {
@@ -80,20 +48,18 @@ fn check_majority_remains(cluster: &impl Cluster, wiped: ReplicaId) -> Result<()
     Ok(())
 }
 
-pub(super) fn replace(cluster: &mut impl Cluster, words: &[ReplaceWord]) -> ScriptResult {
-    let (mut ids, mut at) = (ReplicaSet::NONE, None);
-    for word in words {
-        match *word {
-            ReplaceWord::Replica(id) => _ = ids.insert(id),
-            ReplaceWord::At(_) if at.is_some() => {
-                return Err("a request goes to one replica only".to_owned());
-            }
-            ReplaceWord::At(id) => at = Some(id),
-        }
+pub(super) fn perform(
+    cluster: &mut impl Cluster,
+    change: MemberChange,
+    at: Option<ReplicaId>,
+) -> ScriptResult {
+    match change {
+        MemberChange::Replace(ids) => replace(cluster, ids, at),
+        MemberChange::Resize(size) => resize(cluster, size, at),
     }
-    if ids.is_empty() {
-        return Err("name the replica to replace, such as: replace R2".to_owned());
-    }
+}
+
+fn replace(cluster: &mut impl Cluster, ids: ReplicaSet, at: Option<ReplicaId>) -> ScriptResult {
     let view = cluster.view();
     let at = receiver(view, at, ids)?;
     let (_, size) = present(cluster, at);
@@ -103,9 +69,9 @@ pub(super) fn replace(cluster: &mut impl Cluster, words: &[ReplaceWord]) -> Scri
     change(cluster, at, MemberChange::Replace(ids))
 }
 
-pub(super) fn resize(cluster: &mut impl Cluster, size: usize, at: Option<At>) -> ScriptResult {
+fn resize(cluster: &mut impl Cluster, size: usize, at: Option<ReplicaId>) -> ScriptResult {
     let view = cluster.view();
-    let at = receiver(view, at.map(|at| at.0), ReplicaSet::NONE)?;
+    let at = receiver(view, at, ReplicaSet::NONE)?;
     let (own, before) = present(cluster, at);
     if before == size && own.seal.is_none() {
         return Ok(vec![format!("the cluster already has {size} members")]);

@@ -13,20 +13,19 @@ use crate::observe::cluster_event::{Effect, StepInput};
 use crate::observe::filter::Filter;
 use crate::observe::log::Log;
 use crate::observe::network::NetworkConditions;
+use crate::observe::query::Query;
 use crate::observe::trace::TraceLine;
 use crate::observe::view::{BreakpointHit, View};
 use crate::script::burst;
+use crate::script::command::WatchRequest;
+use crate::script::command::{Burst, Inspection, MessageSelector, NetworkChange, ScriptCommand};
 use crate::script::faults::{self, check_rule_count};
-use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
 use crate::script::members;
 use crate::script::stepping;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
-use crate::script::watch::{Watch, WatchRequest};
-use crate::script::words::{
-    BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm,
-};
+use crate::script::watch::Watch;
 use epaxos_protocol::command::{self as epaxos, Operation, Outcome, RequestId, text};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::instance::Phase;
@@ -65,7 +64,8 @@ const ANSWER_POLL: Duration = Duration::from_millis(20);
 impl Session {
     /// Executes a command. If an event matches a breakpoint in the meantime, pauses the cluster.
     pub fn perform(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
-        self.check(cluster.view(), command)?;
+        let named = command.replicas(self.at);
+        named.into_iter().try_for_each(|replica| cluster.view().check_replica(replica))?;
         // Read-only commands do not continue the run, so the last match stays current.
         if !command.is_read_only() && !cluster.view().conditions.breakpoints.is_empty() {
             cluster.arm_breakpoints();
@@ -79,51 +79,28 @@ impl Session {
 
     fn execute(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
         match command {
-            ScriptCommand::Put { .. }
-            | ScriptCommand::Get { .. }
-            | ScriptCommand::Del { .. }
-            | ScriptCommand::Cas { .. }
-            | ScriptCommand::Txn { .. }
-            | ScriptCommand::List { .. } => self.propose_one(cluster, command),
-            ScriptCommand::Watch { words } => self.watch(cluster.view(), words),
-            ScriptCommand::Batch { parts } => self.batch(cluster, parts),
-            ScriptCommand::Burst { count, options } => self.burst(cluster, *count, options),
-            ScriptCommand::Load { rate, conflict } => load::perform(cluster, *rate, *conflict),
+            ScriptCommand::Propose { at, operations } => {
+                self.propose(cluster, at.unwrap_or(self.at), operations.clone())
+            }
+            ScriptCommand::Watch(request) => self.watch(cluster.view(), request),
+            ScriptCommand::Burst(burst) => self.burst(cluster, *burst),
+            ScriptCommand::Load(load) => no_output(cluster.set_load(*load)),
             ScriptCommand::Pause => Self::set_paused(cluster, true),
             ScriptCommand::Run => Self::set_paused(cluster, false),
-            ScriptCommand::Step { count } => stepping::step(cluster, *count),
+            ScriptCommand::Step(count) => stepping::step(cluster, *count),
             ScriptCommand::Round => stepping::round(cluster),
-            ScriptCommand::Preview { next } => preview(cluster, *next),
-            ScriptCommand::Break { terms } => Self::set_breakpoint(cluster, terms),
-            ScriptCommand::Unbreak { terms } => Self::remove_breakpoint(cluster, terms),
-            ScriptCommand::Deliver { which } => for_each(cluster, which, Cluster::deliver),
-            ScriptCommand::Drop { which } => for_each(cluster, which, Cluster::drop),
-            ScriptCommand::Dup { first, rest } => match Duplication::from_words(*first, rest)? {
-                Duplication::Messages(which) => act_on(cluster, which, Cluster::duplicate),
-                Duplication::Share(..) => Self::change_links(cluster, command),
-            },
-            ScriptCommand::Hold { which } => Self::hold(cluster, filter(which)?),
-            ScriptCommand::Release { which } => Self::release(cluster, filter(which)?),
+            ScriptCommand::Break(query) => Self::set_breakpoint(cluster, query),
+            ScriptCommand::Unbreak(query) => Self::remove_breakpoint(cluster, query),
+            ScriptCommand::Deliver(which) => act_on(cluster, *which, Cluster::deliver),
+            ScriptCommand::Drop(which) => act_on(cluster, *which, Cluster::drop),
+            ScriptCommand::Dup(which) => act_on(cluster, *which, Cluster::duplicate),
+            ScriptCommand::Hold(rule) => Self::hold(cluster, *rule),
+            ScriptCommand::Release(rule) => Self::release(cluster, *rule),
             ScriptCommand::Wake { replica } => no_output(cluster.wake(*replica)),
             ScriptCommand::Clock { replica, time } => {
                 no_output(cluster.set_clock(*replica, Time::default() + *time))
             }
-            ScriptCommand::Topology { sites } if sites.is_empty() => {
-                Ok(topology::table(cluster.view(), false))
-            }
-            ScriptCommand::Slow { .. } if cluster.view().config.external => {
-                Err("the timers of another implementation cannot be stretched; use pause and step"
-                    .to_owned())
-            }
-            ScriptCommand::Topology { .. }
-            | ScriptCommand::Slow { .. }
-            | ScriptCommand::Partition { .. }
-            | ScriptCommand::Cut { .. }
-            | ScriptCommand::Uncut { .. }
-            | ScriptCommand::Heal { .. }
-            | ScriptCommand::Loss { .. }
-            | ScriptCommand::Delay { .. }
-            | ScriptCommand::Seed { .. } => Self::change_links(cluster, command),
+            ScriptCommand::Network(change) => Self::change_network(cluster, change),
             ScriptCommand::Crash { replica } => no_output(cluster.crash(*replica)),
             ScriptCommand::Restart { replica } => no_output(cluster.restart(*replica)),
             ScriptCommand::Reconnect { replica, from } => reconnect(cluster, *replica, from),
@@ -131,53 +108,29 @@ impl Session {
                 no_output(cluster.set_unreachable(*replica, peers.iter().copied().collect()))
             }
             ScriptCommand::Wipe { replica } => members::wipe(cluster, *replica),
-            ScriptCommand::Replace { words } => members::replace(cluster, words),
-            ScriptCommand::Resize { size, at } => members::resize(cluster, *size, *at),
+            ScriptCommand::Members { change, at } => members::perform(cluster, *change, *at),
             ScriptCommand::Settle => {
                 cluster.settle()?;
                 Ok(self.answers(cluster))
             }
-            ScriptCommand::Answered => match self.open_proposals(cluster.view()).next() {
-                None => Ok(vec![]),
-                Some(open) => Err(open),
-            },
-            ScriptCommand::Sleep { duration } => no_output(cluster.sleep(*duration)),
-            ScriptCommand::Status { instance } => Ok(status(cluster.view(), *instance)),
-            ScriptCommand::Order => Ok(order(cluster.view())),
-            ScriptCommand::Why(question) => why(cluster.view(), &question.question()?),
-            ScriptCommand::Help { command } => help(command.as_deref()),
+            ScriptCommand::Sleep(duration) => no_output(cluster.sleep(*duration)),
+            ScriptCommand::Inspect(asked) => self.inspect(cluster, asked),
         }
     }
 
-    /// Checks that the cluster has all replicas named in a command.
-    fn check(&self, view: &View, command: &ScriptCommand) -> Result<(), String> {
-        if let Some((_, at)) = command.proposal() {
-            return view.check_replica(at.unwrap_or(self.at));
+    fn inspect(&self, cluster: &mut impl Cluster, asked: &Inspection) -> ScriptResult {
+        let view = cluster.view();
+        match asked {
+            Inspection::Status(instance) => Ok(status(view, *instance)),
+            Inspection::Order => Ok(order(view)),
+            Inspection::Why(question) => why(view, question),
+            Inspection::Preview(next) => preview(cluster, *next),
+            Inspection::Answered => self.open_proposals(view).next().map_or(Ok(vec![]), Err),
+            Inspection::Load => Ok(vec![load::describe(cluster)]),
+            Inspection::Topology => Ok(topology::table(view, false)),
+            Inspection::Breakpoints => Ok(breakpoints(view)),
+            Inspection::Help(command) => help(command.as_deref()),
         }
-        let named = match command {
-            ScriptCommand::Batch { parts } => {
-                let at = parts.iter().find_map(|part| match part {
-                    BatchWord::At(at) => Some(at.0),
-                    BatchWord::Operation(_) => None,
-                });
-                vec![at.unwrap_or(self.at)]
-            }
-            ScriptCommand::Wake { replica }
-            | ScriptCommand::Clock { replica, .. }
-            | ScriptCommand::Crash { replica }
-            | ScriptCommand::Restart { replica }
-            | ScriptCommand::Preview { next: PendingInput::Wake(replica) } => vec![*replica],
-            ScriptCommand::Reconnect { replica, from }
-            | ScriptCommand::Unreachable { replica, peers: from } => {
-                [&[*replica], from.as_slice()].concat()
-            }
-            ScriptCommand::Status { instance } => {
-                instance.iter().map(|instance| instance.replica).collect()
-            }
-            ScriptCommand::Why(question) => question.question()?.replicas(),
-            other => faults::named(other),
-        };
-        named.into_iter().try_for_each(|replica| view.check_replica(replica))
     }
 
     /// Proposes operations to a replica, as one instance.
@@ -199,48 +152,32 @@ impl Session {
         Ok(vec![])
     }
 
-    fn propose_one(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
-        let (proposal, at) = command.proposal().ok_or("the words are no operation")?;
-        self.propose(cluster, at.unwrap_or(self.at), vec![proposal])
-    }
-
-    fn watch(&mut self, view: &View, words: &[String]) -> ScriptResult {
+    fn watch(&mut self, view: &View, request: &WatchRequest) -> ScriptResult {
         let earlier = self.watch.as_mut().map(|watch| watch.changes(view)).unwrap_or_default();
-        let own = WatchRequest::parse(words)?.perform(&mut self.watch, view, self.at)?;
+        let own = request.clone().perform(&mut self.watch, view, self.at)?;
         Ok([earlier, own].concat())
     }
 
-    fn batch(&mut self, cluster: &mut impl Cluster, parts: &[BatchWord]) -> ScriptResult {
-        let mut proposals = Vec::new();
-        let mut at = self.at;
-        for part in parts {
-            match part {
-                BatchWord::Operation(proposal) => proposals.push(proposal.clone()),
-                BatchWord::At(replica) => at = replica.0,
-            }
-        }
-        self.propose(cluster, at, proposals)
-    }
-
-    fn burst(
-        &mut self,
-        cluster: &mut impl Cluster,
-        count: u32,
-        options: &[BurstOption],
-    ) -> ScriptResult {
-        let proposals = burst::proposals(cluster, count, options, self.bursts)?;
+    fn burst(&mut self, cluster: &mut impl Cluster, burst: Burst) -> ScriptResult {
+        let proposals = burst::proposals(cluster, burst, self.bursts)?;
         let operations: Vec<_> = proposals.iter().map(|(_, operation)| operation.clone()).collect();
         let requests = cluster.propose_all(proposals)?;
-        self.bursts += u64::from(count);
+        self.bursts += u64::from(burst.count);
         self.open.extend(requests.into_iter().zip(operations));
         Ok(vec![])
     }
 
     /// Applies a command for faults. Replicas with healed links fetch missed decisions.
-    fn change_links(cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
+    fn change_network(cluster: &mut impl Cluster, change: &NetworkChange) -> ScriptResult {
+        if matches!(change, NetworkChange::Slow(_)) && cluster.view().config.external {
+            let advice = "use pause and step";
+            return Err(format!(
+                "the timers of another implementation cannot be stretched; {advice}"
+            ));
+        }
         let (before, replicas) = (&cluster.view().conditions, cluster.view().replicas.len());
-        let changed = faults::changed(command, before, replicas)?;
-        if let (ScriptCommand::Topology { .. }, Some(topology)) = (command, &changed.topology) {
+        let changed = faults::changed(change, before, replicas)?;
+        if let NetworkChange::Topology(Some(topology)) = change {
             topology.check_size(cluster.view().quorums().replicas())?;
         }
         let healed = faults::healed(before, &changed, replicas);
@@ -288,29 +225,20 @@ impl Session {
         })
     }
 
-    /// Adds a breakpoint. Without terms, lists the breakpoints.
-    fn set_breakpoint(cluster: &mut impl Cluster, terms: &[BreakpointTerm]) -> ScriptResult {
-        let query = BreakpointTerm::together(terms);
-        let breaks = &cluster.view().conditions.breakpoints;
-        if query.is_empty() {
-            let none = || vec!["no breakpoint is set".to_owned()];
-            let listed: Vec<_> = breaks.iter().map(|at| format!("break {at}")).collect();
-            return Ok(if listed.is_empty() { none() } else { listed });
-        }
-        if breaks.contains(&query) {
+    fn set_breakpoint(cluster: &mut impl Cluster, query: &Query) -> ScriptResult {
+        if cluster.view().conditions.breakpoints.contains(query) {
             return Ok(vec![]);
         }
-        Self::change_conditions(cluster, |conditions| conditions.breakpoints.push(query))
+        Self::change_conditions(cluster, |conditions| conditions.breakpoints.push(query.clone()))
     }
 
     /// Removes a breakpoint. Without terms, removes all breakpoints.
-    fn remove_breakpoint(cluster: &mut impl Cluster, terms: &[BreakpointTerm]) -> ScriptResult {
-        let query = BreakpointTerm::together(terms);
-        if !query.is_empty() && !cluster.view().conditions.breakpoints.contains(&query) {
+    fn remove_breakpoint(cluster: &mut impl Cluster, query: &Query) -> ScriptResult {
+        if !query.is_empty() && !cluster.view().conditions.breakpoints.contains(query) {
             return Err(format!("no breakpoint \"{query}\" is set"));
         }
         Self::change_conditions(cluster, |conditions| {
-            conditions.breakpoints.retain(|at| !query.is_empty() && *at != query);
+            conditions.breakpoints.retain(|at| !query.is_empty() && at != query);
         })
     }
 
@@ -440,14 +368,6 @@ fn preview(cluster: &mut impl Cluster, next: PendingInput) -> ScriptResult {
 const PREVIEW_INSTANCES_MAX: usize = 50_000;
 
 /// Applies an action to each matching held message, oldest first.
-fn for_each<W: Cluster>(
-    cluster: &mut W,
-    which: &[MessageTerm],
-    act: impl FnMut(&mut W, MessageId) -> Result<(), ControlError>,
-) -> ScriptResult {
-    act_on(cluster, MessageSelector::from_terms(which)?, act)
-}
-
 fn act_on<W: Cluster>(
     cluster: &mut W,
     which: MessageSelector,
@@ -476,10 +396,10 @@ fn act_on<W: Cluster>(
     Ok(vec![])
 }
 
-fn filter(which: &[MessageTerm]) -> Result<Filter, String> {
-    match MessageSelector::from_terms(which)? {
-        MessageSelector::Filter(filter) => Ok(filter),
-        MessageSelector::Id(id) => Err(format!("{id} is a message, not a rule")),
+fn breakpoints(view: &View) -> Vec<String> {
+    match &view.conditions.breakpoints[..] {
+        [] => vec!["no breakpoint is set".to_owned()],
+        all => all.iter().map(|query| format!("break {query}")).collect(),
     }
 }
 

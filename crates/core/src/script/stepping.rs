@@ -6,7 +6,7 @@ use crate::control::stepwise::deliver_with_faults;
 use crate::observe::in_flight::Flight;
 use crate::observe::network::HeldBy;
 use crate::observe::view::View;
-use crate::script::words::StepCount;
+use crate::script::command::StepCount;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the messages that `step` delivers, in its order. Rules and delays hold the others. Slow

@@ -5,26 +5,16 @@ use crate::observe::count::counted;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::results::{brief, writes};
 use crate::observe::view::View;
+use crate::script::command::WatchRequest;
 use crate::script::grammar::errors::with_example;
 use crate::script::words::At;
 use epaxos_protocol::command::{Listing, Outcome, text};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 
-/// The arguments of `watch`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum WatchRequest {
-    /// Watch a prefix, at a replica or else at the current one.
-    Start(String, Option<ReplicaId>),
-    /// End the watch.
-    Off,
-    /// Describe the watch.
-    Show,
-}
-
 impl WatchRequest {
     /// Parses the words after `watch`. The prefix `off` needs a replica after it.
-    pub fn parse(words: &[String]) -> Result<Self, String> {
+    pub(super) fn parse(words: &[String]) -> Result<Self, String> {
         Ok(match words {
             [] => Self::Show,
             [off] if off == "off" => Self::Off,

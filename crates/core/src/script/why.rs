@@ -12,18 +12,18 @@ use epaxos_protocol::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
 
 /// The arguments of `why`. Their doc comments are help texts.
 #[derive(Clone, Debug, PartialEq, Eq, Args)]
-pub struct TypedQuestion {
+pub(super) struct TypedQuestion {
     /// Instance (R0.1), message (R0-5), step of the log (entry=12) or replica (R2)
     #[arg(value_name = "INSTANCE|MESSAGE|entry=N|REPLICA")]
-    pub what: QuestionSubject,
+    what: QuestionSubject,
     /// Question about an instance [default: the most relevant one]; replica that answers
     #[arg(value_name = "path|seq|executed|ballot|noop|dep=I|before=I|@R")]
-    pub words: Vec<Aspect>,
+    words: Vec<Aspect>,
 }
 
 impl TypedQuestion {
     /// Combines the arguments to a question.
-    pub fn question(&self) -> Result<Question, String> {
+    pub(super) fn question(&self) -> Result<Question, String> {
         let Self { what: subject, words: aspects } = self;
         let (mut at, mut question) = (None, None);
         for aspect in aspects {
@@ -57,17 +57,11 @@ impl TypedQuestion {
         };
         Ok(Question { about, observer: at })
     }
-
-    /// Returns the words of the command for this question.
-    pub(super) fn written(&self) -> Vec<String> {
-        let words = self.words.iter().map(ToString::to_string);
-        std::iter::once(self.what.to_string()).chain(words).collect()
-    }
 }
 
 /// The subject of a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum QuestionSubject {
+enum QuestionSubject {
     /// An instance, written `R0.1`.
     Instance(InstanceId),
     /// A message, written `R0-5`.
@@ -113,7 +107,7 @@ impl fmt::Display for QuestionSubject {
 
 /// A question about an instance, or the replica that answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Aspect {
+enum Aspect {
     /// Why was it committed on this path?
     Path,
     /// Why does it have this sequence number?
@@ -155,24 +149,9 @@ impl FromStr for Aspect {
     }
 }
 
-impl fmt::Display for Aspect {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Path => f.write_str("path"),
-            Self::Seq => f.write_str("seq"),
-            Self::Executed => f.write_str("executed"),
-            Self::Ballot => f.write_str("ballot"),
-            Self::Noop => f.write_str("noop"),
-            Self::Dependency(on) => write!(f, "dep={on}"),
-            Self::Before(other) => write!(f, "before={other}"),
-            Self::At(At(replica)) => write!(f, "@{replica}"),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use crate::script::grammar::ScriptCommand;
+    use crate::script::command::ScriptCommand;
 
     fn error(line: &str) -> String {
         ScriptCommand::parse(line).expect_err(line).to_string()

@@ -5,17 +5,18 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
+use crate::control::cluster::ProposedOperation;
 use crate::observe::filter::Filter;
 use crate::observe::former_names::Named;
 use crate::observe::links::{Delay, LinkId};
-use crate::observe::query::Query;
+use crate::script::command::{MessageSelector, NetworkChange, Scope, ScriptCommand, StepCount};
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
 use epaxos_protocol::message::MessageKind;
 
 /// The replica that receives a proposal or answers a question, written `@R3` or `at=R3`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct At(pub ReplicaId);
+pub(super) struct At(pub ReplicaId);
 
 impl FromStr for At {
     type Err = String;
@@ -28,31 +29,19 @@ impl FromStr for At {
     }
 }
 
+impl fmt::Display for At {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "@{}", self.0)
+    }
+}
+
 /// An argument after an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ProposalWord {
+pub(super) enum ProposalWord {
     /// The replica that receives the proposal.
     At(At),
     /// The name of the request, written `as=alice#7`.
     As(RequestId),
-}
-
-impl ProposalWord {
-    /// Returns the replica, if the argument is one.
-    pub(crate) fn replica(&self) -> Option<ReplicaId> {
-        match self {
-            Self::At(at) => Some(at.0),
-            Self::As(_) => None,
-        }
-    }
-
-    /// Returns the request, if the argument is one.
-    pub(crate) fn request(&self) -> Option<&RequestId> {
-        match self {
-            Self::At(_) => None,
-            Self::As(request) => Some(request),
-        }
-    }
 }
 
 impl FromStr for ProposalWord {
@@ -67,24 +56,6 @@ impl FromStr for ProposalWord {
             None => Err("expected a client and a number, such as as=alice#7".to_owned()),
         }
     }
-}
-
-impl fmt::Display for ProposalWord {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::At(At(replica)) => write!(f, "@{replica}"),
-            Self::As(request) => write!(f, "as={request:#}"),
-        }
-    }
-}
-
-/// The number of messages to deliver with `step`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StepCount {
-    /// This number.
-    Some(u32),
-    /// All messages that no rule or delay holds, including those sent in the meantime.
-    All,
 }
 
 impl FromStr for StepCount {
@@ -102,7 +73,7 @@ impl FromStr for StepCount {
 
 /// An option of `burst`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BurstOption {
+pub(super) enum BurstOption {
     /// The number of keys.
     Keys(u32),
     /// The percentage of the writes that use one shared key.
@@ -128,34 +99,9 @@ impl FromStr for BurstOption {
     }
 }
 
-/// A term of a breakpoint, such as `path=slow`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BreakpointTerm(Query);
-
-impl BreakpointTerm {
-    /// Combines terms to one query. An event must match all of them.
-    pub fn together(terms: &[BreakpointTerm]) -> Query {
-        terms.iter().fold(Query::default(), |all, BreakpointTerm(term)| all.and(term.clone()))
-    }
-}
-
-impl FromStr for BreakpointTerm {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        Query::term(text).map(Self)
-    }
-}
-
-impl fmt::Display for BreakpointTerm {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
 /// A term of a description of messages: the name of one message, or a condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageTerm {
+pub(super) enum MessageTerm {
     /// This message.
     Id(MessageId),
     /// Messages of this kind.
@@ -191,7 +137,7 @@ impl FromStr for MessageTerm {
 
 /// One word of a scope: an end of a link, or a term of a description of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ScopeWord {
+pub(super) enum ScopeWord {
     /// One end of a link.
     Replica(ReplicaId),
     /// A term of a description.
@@ -216,54 +162,38 @@ impl FromStr for ScopeWord {
     }
 }
 
-/// The messages that a fault affects.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Scope {
-    /// Messages on one link, or on all links for `None`.
-    Link(Option<LinkId>),
-    /// Messages that match a description, on any link.
-    Messages(Filter),
+/// Combines the words after a delay or a percentage.
+pub(super) fn scope(words: &[ScopeWord]) -> Result<Scope, String> {
+    let terms = words.iter().filter_map(|word| match word {
+        ScopeWord::Term(term) => Some(*term),
+        ScopeWord::Replica(_) => None,
+    });
+    let terms: Vec<_> = terms.collect();
+    match words {
+        [] => Ok(Scope::Link(None)),
+        [ScopeWord::Replica(from), ScopeWord::Replica(to)] => {
+            Ok(Scope::Link(Some(link(*from, *to)?)))
+        }
+        _ if terms.len() == words.len() => rule(&terms).map(Scope::Messages),
+        _ => Err("write a link as its two replicas only, such as R0 R3".to_owned()),
+    }
 }
 
-impl Scope {
-    /// Combines the words to a scope.
-    pub(crate) fn from_words(words: &[ScopeWord]) -> Result<Self, String> {
-        let terms = words.iter().filter_map(|word| match word {
-            ScopeWord::Term(term) => Some(*term),
-            ScopeWord::Replica(_) => None,
-        });
-        let terms: Vec<_> = terms.collect();
-        match words {
-            [] => Ok(Self::Link(None)),
-            [ScopeWord::Replica(from), ScopeWord::Replica(to)] => {
-                link(Some(*from), Some(*to)).map(Self::Link)
-            }
-            _ if terms.len() == words.len() => match MessageSelector::from_terms(&terms)? {
-                MessageSelector::Filter(filter) => Ok(Self::Messages(filter)),
-                MessageSelector::Id(id) => Err(format!(
-                    "{id} names one message; describe future messages, such as kind=Commit"
-                )),
-            },
-            _ => Err("write a link as its two replicas only, such as R0 R3".to_owned()),
-        }
-    }
+pub(super) fn link(from: ReplicaId, to: ReplicaId) -> Result<LinkId, String> {
+    if from == to { Err(format!("{from} has no link to itself")) } else { Ok(LinkId { from, to }) }
 }
 
 /// Returns the link between two replicas, or `None` without replicas.
-pub(crate) fn link(
+pub(super) fn optional_link(
     from: Option<ReplicaId>,
     to: Option<ReplicaId>,
 ) -> Result<Option<LinkId>, String> {
-    match (from, to) {
-        (Some(from), Some(to)) if from == to => Err(format!("{from} has no link to itself")),
-        (Some(from), Some(to)) => Ok(Some(LinkId { from, to })),
-        _ => Ok(None),
-    }
+    from.zip(to).map(|(from, to)| link(from, to)).transpose()
 }
 
 /// The first argument of `dup`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DupTarget {
+pub(super) enum DupTarget {
     /// The percentage of future messages to duplicate.
     Percent(u32),
     /// The name of a held message, or a term of a description.
@@ -284,43 +214,25 @@ impl FromStr for DupTarget {
     }
 }
 
-/// The messages that `dup` duplicates.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Duplication {
-    /// A percentage of future messages, on one link, or on all links for `None`.
-    Share(u32, Option<LinkId>),
-    /// Held messages.
-    Messages(MessageSelector),
-}
-
-impl Duplication {
-    /// Combines the arguments of `dup`.
-    pub fn from_words(first: DupTarget, rest: &[ScopeWord]) -> Result<Self, String> {
-        let term = match first {
-            DupTarget::Percent(percent) => {
-                return match Scope::from_words(rest)? {
-                    Scope::Link(link) => Ok(Self::Share(percent, link)),
-                    Scope::Messages(_) => {
-                        let error =
-                            "a percentage applies to all links or to one link, such as R0 R3";
-                        Err(error.to_owned())
-                    }
-                };
+/// Combines the arguments of `dup`.
+pub(super) fn duplication(first: DupTarget, rest: &[ScopeWord]) -> Result<ScriptCommand, String> {
+    match first {
+        DupTarget::Percent(percent) => match scope(rest)? {
+            Scope::Link(link) => Ok(NetworkChange::Dup(percent, link).into()),
+            Scope::Messages(_) => {
+                Err("a percentage applies to all links or to one link, such as R0 R3".to_owned())
             }
-            DupTarget::Term(term) => term,
-        };
-        let mut terms = vec![term];
-        for word in rest {
-            match word {
-                ScopeWord::Term(term) => terms.push(*term),
-                ScopeWord::Replica(replica) => {
-                    return Err(format!(
-                        "{replica} is not a description; write from={replica} or to={replica}"
-                    ));
+        },
+        DupTarget::Term(first) => {
+            let further = rest.iter().map(|word| match word {
+                ScopeWord::Term(term) => Ok(*term),
+                ScopeWord::Replica(id) => {
+                    Err(format!("{id} is not a description; write from={id} or to={id}"))
                 }
-            }
+            });
+            let terms: Vec<_> = [Ok(first)].into_iter().chain(further).collect::<Result<_, _>>()?;
+            selector(&terms).map(ScriptCommand::Dup)
         }
-        MessageSelector::from_terms(&terms).map(Self::Messages)
     }
 }
 
@@ -372,108 +284,90 @@ pub fn delay_word(delay: Delay) -> String {
 /// The longest time in a command.
 const TIME_MAX: Duration = Duration::from_hours(24);
 
-/// An argument of `partition`.
+/// An argument of `partition`: a replica on the current side, or else the `/` that starts the next side.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PartitionWord {
-    /// A replica on the current side.
-    Replica(ReplicaId),
-    /// The separator `/`, which starts the next side.
-    Separator,
-}
+pub(super) struct PartitionWord(pub Option<ReplicaId>);
 
 impl FromStr for PartitionWord {
+    type Err = ParseIdError;
+
+    fn from_str(text: &str) -> Result<Self, ParseIdError> {
+        (text != "/").then(|| text.parse()).transpose().map(Self)
+    }
+}
+
+/// An argument of `batch`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum BatchWord {
+    Operation(ProposedOperation),
+    At(At),
+}
+
+impl FromStr for BatchWord {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        match text {
-            "/" => Ok(Self::Separator),
-            text => {
-                text.parse().map(Self::Replica).map_err(|error: ParseIdError| error.to_string())
-            }
+        if text.starts_with('@') || text.starts_with("at=") {
+            return text.parse().map(Self::At);
+        }
+        // The whole line reports the doubts about its parts.
+        let command = ScriptCommand::parse_literally(text).map_err(|error| error.to_string())?;
+        match command.as_ref().and_then(ScriptCommand::proposal) {
+            Some((proposal, None)) => Ok(Self::Operation(proposal.clone())),
+            _ => Err("expected a put, get or del in quotation marks, without a replica".to_owned()),
         }
     }
 }
 
-impl fmt::Display for PartitionWord {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Replica(replica) => replica.fmt(f),
-            Self::Separator => f.write_str("/"),
-        }
-    }
-}
-
-/// The messages that a command selects.
+/// An argument of `replace`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageSelector {
-    /// One message.
-    Id(MessageId),
-    /// All messages that match a description.
-    Filter(Filter),
+pub(super) enum ReplaceWord {
+    /// A replica to replace.
+    Replica(ReplicaId),
+    /// The replica that receives the request.
+    At(ReplicaId),
 }
 
-impl MessageSelector {
-    /// Combines the terms of a description.
-    pub fn from_terms(terms: &[MessageTerm]) -> Result<Self, String> {
-        if let [MessageTerm::Id(id)] = terms {
-            return Ok(Self::Id(*id));
+impl FromStr for ReplaceWord {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text.starts_with('@') || text.starts_with("at=") {
+            return text.parse().map(|At(id)| Self::At(id));
         }
-        let mut filter = Filter::default();
-        for term in terms {
-            let twice = match *term {
-                MessageTerm::Id(id) => {
-                    return Err(format!("{id} names one message; remove the other terms"));
-                }
-                MessageTerm::Kind(kind) => filter.kind.replace(kind).is_some(),
-                MessageTerm::From(replica) => filter.from.replace(replica).is_some(),
-                MessageTerm::To(replica) => filter.to.replace(replica).is_some(),
-                MessageTerm::Instance(instance) => filter.instance.replace(instance).is_some(),
-            };
-            if twice {
-                return Err("kind, from, to and instance can each appear only once".to_owned());
-            }
-        }
-        Ok(Self::Filter(filter))
+        text.parse().map(Self::Replica).map_err(|error: ParseIdError| error.to_string())
     }
 }
 
-impl fmt::Display for ScopeWord {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Replica(replica) => replica.fmt(f),
-            Self::Term(term) => term.fmt(f),
-        }
+/// Combines the terms that select held messages.
+pub(super) fn selector(terms: &[MessageTerm]) -> Result<MessageSelector, String> {
+    match terms {
+        [MessageTerm::Id(id)] => Ok(MessageSelector::Id(*id)),
+        terms => filter(terms, "remove the other terms").map(MessageSelector::Filter),
     }
 }
 
-impl fmt::Display for DupTarget {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Percent(percent) => percent.fmt(f),
-            Self::Term(term) => term.fmt(f),
-        }
-    }
+/// Combines the terms that describe future messages.
+pub(super) fn rule(terms: &[MessageTerm]) -> Result<Filter, String> {
+    filter(terms, "describe future messages, such as kind=Commit")
 }
 
-impl fmt::Display for BurstOption {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Keys(keys) => write!(f, "keys={keys}"),
-            Self::Conflict(percent) => write!(f, "conflict={percent}"),
+/// The `advice` follows the refusal of a single message.
+fn filter(terms: &[MessageTerm], advice: &str) -> Result<Filter, String> {
+    let mut filter = Filter::default();
+    for term in terms {
+        let twice = match *term {
+            MessageTerm::Id(id) => return Err(format!("{id} names one message; {advice}")),
+            MessageTerm::Kind(kind) => filter.kind.replace(kind).is_some(),
+            MessageTerm::From(replica) => filter.from.replace(replica).is_some(),
+            MessageTerm::To(replica) => filter.to.replace(replica).is_some(),
+            MessageTerm::Instance(instance) => filter.instance.replace(instance).is_some(),
+        };
+        if twice {
+            return Err("kind, from, to and instance can each appear only once".to_owned());
         }
     }
-}
-
-impl fmt::Display for MessageTerm {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Id(id) => id.fmt(f),
-            Self::Kind(kind) => write!(f, "kind={kind}"),
-            Self::From(replica) => write!(f, "from={replica}"),
-            Self::To(replica) => write!(f, "to={replica}"),
-            Self::Instance(instance) => write!(f, "instance={instance}"),
-        }
-    }
+    Ok(filter)
 }
 
 /// Returns the name of the command that a word means.

@@ -32,7 +32,7 @@ use fastrand::Rng;
 
 use crate::check::Checker;
 use crate::control::cluster::{ProposedOperation, Proposer};
-use crate::script::grammar::ScriptCommand;
+use crate::script::command::ScriptCommand;
 use crate::sim::counter::Counter;
 use crate::sim::coverage::Coverage;
 use crate::sim::modes::DuringSweep;

@@ -1,16 +1,15 @@
 //! Exports a branch as text that reproduces it: a recording, a script, a test, or a token of one
 //! line.
 
-use std::borrow::Cow;
 use std::fmt::Write;
 
 use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
 
-use crate::control::cluster::{Cluster, Proposer};
+use crate::control::cluster::{Cluster, ProposedOperation, Proposer};
 use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::observe::view::View;
-use crate::script::grammar;
+use crate::script::command::ScriptCommand;
 use crate::script::session::Session;
 use crate::sim::cluster::SimulatedCluster;
 use crate::sim::schedule::flags;
@@ -18,7 +17,7 @@ use crate::timeline::packed::Allowance;
 use crate::timeline::packed_run::{self, Refusal, RunLimits};
 use crate::timeline::recorder::Recorder;
 use crate::timeline::tree::{Branch, BranchId, RunTree};
-use epaxos_protocol::command::{Client, Command, Operation, Outcome, shown};
+use epaxos_protocol::command::{Client, Command, Outcome};
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::retention::Retention;
@@ -135,11 +134,11 @@ fn script(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
     ];
     let (mut original, mut played) = (run_tree.start(), SimulatedCluster::new(config));
     let mut session = Session::default();
-    session.perform(&mut played, &grammar::ScriptCommand::Pause)?;
+    session.perform(&mut played, &ScriptCommand::Pause)?;
     for (at, step) in (0..).zip(run_tree.steps(branch, 0)) {
         let fails = |reason: String| format!("a script cannot contain #{at}: {reason}");
         for line in commands(step, &played).map_err(fails)? {
-            let command = grammar::ScriptCommand::parse(&line);
+            let command = ScriptCommand::parse(&line);
             let command = command.map_err(|error| fails(error.to_string()))?;
             let command = command.ok_or_else(|| fails("the line is empty".to_owned()))?;
             session.perform(&mut played, &command).map_err(fails)?;
@@ -193,13 +192,12 @@ fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>,
         ReplayInput::Crash => format!("crash {replica}"),
         ReplayInput::Restart => format!("restart {replica}"),
         ReplayInput::Reconnect(peers) => {
-            grammar::ScriptCommand::Reconnect { replica, from: peers.iter().collect() }.to_string()
+            ScriptCommand::Reconnect { replica, from: peers.iter().collect() }.to_string()
         }
-        ReplayInput::Wipe(_) => grammar::ScriptCommand::Wipe { replica }.to_string(),
+        ReplayInput::Wipe(_) => ScriptCommand::Wipe { replica }.to_string(),
         ReplayInput::Change(request) => change(replica, request, played.view())?,
         ReplayInput::Unreachable(peers) => {
-            grammar::ScriptCommand::Unreachable { replica, peers: peers.iter().collect() }
-                .to_string()
+            ScriptCommand::Unreachable { replica, peers: peers.iter().collect() }.to_string()
         }
         ReplayInput::Load(_) | ReplayInput::Show(_) => return Err(STORED.to_owned()),
         ReplayInput::Panic(_) | ReplayInput::Failed(_) => {
@@ -219,7 +217,7 @@ fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>,
     let mut lines = Vec::new();
     if shows.is_none_or(|shows| shows < step.now) {
         let time = step.now.since(Time::default());
-        lines.push(grammar::ScriptCommand::Clock { replica, time }.to_string());
+        lines.push(ScriptCommand::Clock { replica, time }.to_string());
     }
     lines.push(line);
     Ok(lines)
@@ -241,53 +239,20 @@ fn change(at: ReplicaId, request: &ChangeRequest, view: &View) -> Result<String,
 }
 
 fn proposal(at: ReplicaId, commands: &[Command]) -> Result<String, String> {
-    let typed: Vec<String> = commands.iter().map(one_command).collect::<Result<_, _>>()?;
-    let quoted = |text: &String| shlex::try_quote(text).map(Cow::into_owned);
-    let line = match typed.as_slice() {
-        [operation] => format!("{operation} @{at}"),
-        several => {
-            let quoted: Result<Vec<_>, _> = several.iter().map(quoted).collect();
-            format!("batch {} @{at}", quoted.map_err(|error| error.to_string())?.join(" "))
-        }
-    };
-    // A line that parses to other operations would be another run.
-    let read = grammar::ScriptCommand::parse(&line).map_err(|error| error.to_string())?;
-    let one = read.as_ref().and_then(grammar::ScriptCommand::proposal);
-    let same = match (commands, one) {
-        ([command], Some((proposal, _))) => proposal.operation == command.operation,
-        (_, None) => !line.contains('\n'),
-        _ => false,
-    };
-    if same { Ok(line) } else { Err("a line cannot contain this text".to_owned()) }
-}
-
-/// Quotes a word if necessary.
-fn word(text: &str) -> Result<String, String> {
-    let fits = !text.contains(['\n', '\r', '\0']);
-    let quoted = fits.then(|| shlex::try_quote(text).ok()).flatten();
-    quoted
-        .map(Cow::into_owned)
-        .ok_or_else(|| format!("a line cannot contain {}", shown::quoted(text)))
-}
-
-fn one_command(command: &Command) -> Result<String, String> {
-    if command.is_sweep() {
+    if commands.iter().any(Command::is_sweep) {
         return Err("a script cannot propose a sweep".to_owned());
     }
-    let Command { request, operation: asked } = command;
-    let typed = operation(asked)?;
-    match request.client {
+    let proposed = |Command { request, operation }: &Command| {
         // The script chooses the same names for all other requests.
-        Client::Named(_) if !Proposer::default().is_own(request) => {
-            Ok(format!("{typed} {}", word(&format!("as={request:#}"))?))
+        let is_named =
+            matches!(request.client, Client::Named(_)) && !Proposer::default().is_own(request);
+        ProposedOperation {
+            operation: operation.clone(),
+            request: is_named.then(|| request.clone()),
         }
-        _ => Ok(typed),
-    }
-}
-
-fn operation(operation: &Operation) -> Result<String, String> {
-    let quoted = |it: &Cow<'_, [u8]>| word(std::str::from_utf8(it).or(Err("a value is not text"))?);
-    Ok(operation.words().iter().map(quoted).collect::<Result<Vec<_>, _>>()?.join(" "))
+    };
+    let operations = commands.iter().map(proposed).collect();
+    Ok(ScriptCommand::Propose { at: Some(at), operations }.to_string())
 }
 
 /// Returns a branch as a Rust test. The test replays the run, compares the digest after each step,

@@ -128,7 +128,7 @@ mod tests {
     use super::*;
     use crate::control::cluster::Cluster;
     use crate::observe::cluster_event::ClusterConfig;
-    use crate::script::grammar::ScriptCommand as Line;
+    use crate::script::command::ScriptCommand as Line;
     use crate::script::session::Session;
     use crate::sim::cluster::SimulatedCluster;
 

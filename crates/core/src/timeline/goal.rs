@@ -7,6 +7,7 @@ use crate::observe::fields::EventFields;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::query;
 use crate::observe::query::Query;
+use crate::observe::quoting;
 use crate::observe::trace::TraceLine;
 use crate::observe::view::View;
 use crate::sim::replicas::Replicas;
@@ -58,10 +59,13 @@ impl Goal {
             phases: Vec::new(),
             violation: false,
             words: Vec::new(),
-            text: text.split_whitespace().collect::<Vec<_>>().join(" "),
+            text: quoting::words(text).map(|word| word.written).collect::<Vec<_>>().join(" "),
         };
-        for word in text.split_whitespace() {
-            if word == "violation" {
+        for read in quoting::words(text) {
+            let word = &*read.text();
+            if read.is_open {
+                return Err(quoting::UNCLOSED.to_owned());
+            } else if word == "violation" {
                 goal.violation = true;
             } else if ["noop", "no-op"].contains(&word) {
                 goal.noop = true;
@@ -150,6 +154,11 @@ impl Goal {
     /// Whether a breakpoint can express the goal.
     pub fn is_breakpoint(&self) -> bool {
         self.phases.is_empty() && !self.noop && !self.violation
+    }
+
+    /// Returns the breakpoint that expresses the goal, if one can.
+    pub fn breakpoint(&self) -> Option<Query> {
+        self.is_breakpoint().then(|| self.query.clone())
     }
 
     /// Returns advice for a word that names nothing in an event. Only a key or a phrase of the trace can

@@ -12,7 +12,11 @@ use unicode_width::UnicodeWidthStr;
 /// Returns a key or a value as one word: in quotation marks, unless a script would read it without them.
 pub(crate) fn word(value: &[u8]) -> String {
     let is_bare = |c| is_plain(c) || is_combining_mark(c) || is_joiner(c);
-    let text = str::from_utf8(value).ok().filter(|it| !it.is_empty() && it.chars().all(is_bare));
+    // A script takes these for a slip, or for the receiver of a proposal.
+    let is_doubtful =
+        |text: &str| text.is_empty() || text.ends_with(',') || text.starts_with("at=");
+    let text = str::from_utf8(value).ok();
+    let text = text.filter(|text| !is_doubtful(text) && text.chars().all(is_bare));
     text.map_or_else(|| quoted(value), name)
 }
 

@@ -12,7 +12,7 @@ use crate::overlay::Overlay;
 use crate::screens::SavedScreens;
 use crate::shell::action::Action;
 use crate::shell::line::Line;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 
 /// Protects the cluster from text that is typed into the panes.
 #[derive(Default)]
@@ -52,8 +52,7 @@ impl Guard {
         let harms_replicas = line.script().is_some_and(|command| match command {
             ScriptCommand::Crash { .. }
             | ScriptCommand::Wipe { .. }
-            | ScriptCommand::Replace { .. }
-            | ScriptCommand::Resize { .. } => true,
+            | ScriptCommand::Members { .. } => true,
             other => cx.is_elsewhere() && !other.is_read_only() && other.proposal().is_none(),
         });
         let names_harmful_key = line.key().is_some_and(|command| {

@@ -15,14 +15,13 @@ use crate::shell::line::{self, Line, without_sign};
 use crate::shell::row::{Row, When};
 use crate::shell::suggestion;
 use crate::shell::timeline_command::{Destination, TimelineCommand};
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::typed::TypedLine;
+use epaxos_core::script::command::{Inspection, ScriptCommand};
 
 impl App {
     /// Parses a line. A term of the glossary explains itself.
     pub(crate) fn parse(&self, text: &str) -> Result<Option<Line>, String> {
         let line = Line::parse(text).or_else(|error| {
-            let words = TypedLine::without_comment(without_sign(text));
+            let words = line::without_comment(without_sign(text));
             match Row::named("glossary") {
                 Some(glossary) if is_term(&words) => Line::read(glossary, &words).map(Some),
                 _ => Err(error),
@@ -56,9 +55,8 @@ impl App {
             self.guard.check(&line, &self.context)?;
             self.execute_line(line)
         });
-        match result {
-            Ok(()) => self.context.feedback.warning = line::warning(&text),
-            Err(sentence) => self.reject(&text, sentence),
+        if let Err(sentence) = result {
+            self.reject(&text, sentence);
         }
     }
 
@@ -105,7 +103,7 @@ impl App {
     /// and so does a step, which may fire a timer.
     fn is_ready_for(&self, line: &Line) -> bool {
         let is_sent = line.script().is_some_and(|command| {
-            !matches!(command, ScriptCommand::Why(_) | ScriptCommand::Step { .. })
+            !matches!(command, ScriptCommand::Inspect(Inspection::Why(_)) | ScriptCommand::Step(_))
         });
         !self.context.has_job() && (is_sent || self.context.requests.is_idle())
     }

@@ -2,9 +2,7 @@
 
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
-use epaxos_core::script::members::ReplaceWord;
-use epaxos_core::script::words::{At, Duplication, MessageSelector};
+use epaxos_core::script::command::{Inspection, MessageSelector, ScriptCommand};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -20,7 +18,10 @@ impl Addressees {
     /// Returns the addressees that exist. `target` receives a proposal that names no replica.
     pub(crate) fn of(command: &ScriptCommand, target: ReplicaId, view: &View) -> Self {
         let exists = |id: &ReplicaId| id.index() < view.replicas.len();
-        let proposer = proposer(command, target).filter(exists);
+        let proposer = match command {
+            ScriptCommand::Propose { at, .. } => Some(at.unwrap_or(target)).filter(exists),
+            _ => None,
+        };
         let receivers = match messages(command) {
             Some(MessageSelector::Id(id)) => Vec::from_iter(view.in_flight.get(id)),
             Some(MessageSelector::Filter(filter)) => view.in_flight.matching(filter).collect(),
@@ -30,18 +31,6 @@ impl Addressees {
         let all = receivers.chain(proposer).chain(controlled(command)).filter(exists).collect();
         Self { proposer, all }
     }
-}
-
-/// Returns the replica at which a command proposes, if it proposes at one.
-fn proposer(command: &ScriptCommand, target: ReplicaId) -> Option<ReplicaId> {
-    let named = match command {
-        ScriptCommand::Batch { parts } => parts.iter().find_map(|part| match part {
-            BatchWord::At(at) => Some(at.0),
-            BatchWord::Operation(_) => None,
-        }),
-        command => command.proposal()?.1,
-    };
-    Some(named.unwrap_or(target))
 }
 
 /// Returns the replica that a command tells to act.
@@ -54,12 +43,8 @@ fn controlled(command: &ScriptCommand) -> Option<ReplicaId> {
         | ScriptCommand::Wipe { replica }
         | ScriptCommand::Reconnect { replica, .. }
         | ScriptCommand::Unreachable { replica, .. }
-        | ScriptCommand::Preview { next: PendingInput::Wake(replica) }
-        | ScriptCommand::Resize { at: Some(At(replica)), .. } => Some(*replica),
-        ScriptCommand::Replace { words } => words.iter().find_map(|word| match word {
-            ReplaceWord::At(replica) => Some(*replica),
-            ReplaceWord::Replica(_) => None,
-        }),
+        | ScriptCommand::Inspect(Inspection::Preview(PendingInput::Wake(replica)))
+        | ScriptCommand::Members { at: Some(replica), .. } => Some(*replica),
         _ => None,
     }
 }
@@ -67,16 +52,12 @@ fn controlled(command: &ScriptCommand) -> Option<ReplicaId> {
 /// Returns the held messages on which a command acts. Their receivers hold them.
 fn messages(command: &ScriptCommand) -> Option<MessageSelector> {
     match command {
-        ScriptCommand::Preview { next: PendingInput::Deliver(id) } => {
+        ScriptCommand::Inspect(Inspection::Preview(PendingInput::Deliver(id))) => {
             Some(MessageSelector::Id(*id))
         }
-        ScriptCommand::Deliver { which } | ScriptCommand::Drop { which } => {
-            MessageSelector::from_terms(which).ok()
+        ScriptCommand::Deliver(which) | ScriptCommand::Drop(which) | ScriptCommand::Dup(which) => {
+            Some(*which)
         }
-        ScriptCommand::Dup { first, rest } => match Duplication::from_words(*first, rest).ok()? {
-            Duplication::Messages(which) => Some(which),
-            Duplication::Share(..) => None,
-        },
         _ => None,
     }
 }

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use epaxos_core::observe::load::LoadRate;
+use epaxos_core::observe::load::{LoadRate, LoadSettings};
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::load::{ConflictWord, LoadWord};
-use epaxos_core::script::words::{At, ProposalWord};
+use epaxos_core::script::command::{NetworkChange, ScriptCommand};
+use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::TimerKind;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
@@ -126,15 +125,14 @@ impl Demo {
 
     fn commands_of(&self, scene: DemoScene, view: &View) -> Vec<ScriptCommand> {
         let replica = self.victim(view);
-        let put = |key: &str, value: &str, at| ScriptCommand::Put {
-            key: key.to_owned(),
-            value: value.to_owned(),
-            to: vec![ProposalWord::At(At(at))],
+        let put = |key: &str, value: &str, at| ScriptCommand::Propose {
+            at: Some(at),
+            operations: vec![Operation::put(key, value).into()],
         };
         match scene {
             DemoScene::Load if self.round == 0 => {
                 vec![
-                    ScriptCommand::Slow { duration: Some(SlowMotion::new(HOP)) },
+                    NetworkChange::Slow(SlowMotion::new(HOP)).into(),
                     LOAD,
                     put("v", "1", ReplicaId(1)),
                 ]
@@ -193,10 +191,8 @@ fn last(view: &View) -> ReplicaId {
 /// Slows messages down for the eye. A round trip must outlast a tick.
 const HOP: Duration = Duration::from_millis(400);
 
-const LOAD: ScriptCommand = ScriptCommand::Load {
-    rate: Some(LoadWord::Rate(LoadRate { thousandths: 1_000 })),
-    conflict: Some(ConflictWord(20)),
-};
+const LOAD: ScriptCommand =
+    ScriptCommand::Load(Some(LoadSettings { rate: LoadRate { thousandths: 1_000 }, conflict: 20 }));
 
 /// How long the demo shows the running recovery timers.
 const RECOVERY_WAIT: Duration = Duration::from_secs(4);

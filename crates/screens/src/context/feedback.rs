@@ -21,9 +21,6 @@ pub enum Severity {
 pub struct Feedback {
     /// The message above the prompt.
     pub message: Option<(String, Severity)>,
-    /// A doubt about the last typed command. It follows each message until the next input, since
-    /// the answer to the command comes at once.
-    pub warning: Option<String>,
     /// A message to show after all other messages of the same batch of reports.
     pub last: Option<String>,
     /// The title and the lines of a window to open.

@@ -6,7 +6,7 @@ use crate::context::schedule_search::ActiveSearch;
 use crate::shell::timeline_command::TimelineCommand;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::Seek;
 use epaxos_core::timeline::what_if::WhatIf;

@@ -13,7 +13,7 @@ use epaxos_core::control::cluster::{ProposalResult, ProposedOperation};
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::observe::cluster_event::{Effect, Step, StepInput};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
+use epaxos_core::script::command::{Burst, ScriptCommand};
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
@@ -71,16 +71,12 @@ pub(crate) struct Answered {
 impl Submission {
     /// Returns the proposals of a command, if it has any.
     pub(crate) fn of(command: &ScriptCommand) -> Option<Self> {
-        let of_part = |part: &BatchWord| match part {
-            BatchWord::Operation(proposal) => Some(proposal.clone()),
-            BatchWord::At(_) => None,
-        };
         let operations: Vec<_> = match command {
-            ScriptCommand::Burst { count, .. } => {
+            ScriptCommand::Burst(Burst { count, .. }) => {
                 return Some(Self { operations: Vec::new(), unanswered: *count as usize, open: 0 });
             }
-            ScriptCommand::Batch { parts } => parts.iter().filter_map(of_part).collect(),
-            other => vec![other.proposal()?.0],
+            ScriptCommand::Propose { operations, .. } => operations.clone(),
+            _ => return None,
         };
         Some(Self { unanswered: operations.len(), operations, open: 0 })
     }

@@ -8,10 +8,10 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::free_run::FREE_RUN_MAX;
 use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
 use epaxos_core::observe::view::{BreakpointHit, View};
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_core::script::session::Session;
 use epaxos_core::script::stepping::steppable;
-use epaxos_core::script::words::{StepCount, time_word};
+use epaxos_core::script::words::time_word;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::BranchId;
@@ -72,7 +72,7 @@ impl Replay {
         target: ReplicaId,
     ) -> Result<Option<Vec<String>>, String> {
         // This can take long, so the test does not execute it.
-        if let ScriptCommand::Step { count: StepCount::All } = command {
+        if let ScriptCommand::Step(StepCount::All) = command {
             return Ok((!self.can_move()).then(Vec::new));
         }
         let mut session = Session::default();

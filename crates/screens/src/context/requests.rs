@@ -11,7 +11,7 @@ use crate::context::outage::Outage;
 use crate::context::preview::Preview;
 use crate::context::proposals::{Answered, Proposals};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 
 /// The commands on their way to the live cluster.
 #[derive(Debug, Default)]

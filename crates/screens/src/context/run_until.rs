@@ -1,7 +1,7 @@
 //! The state of the command `until`.
 
 use epaxos_core::observe::view::BreakpointHit;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::goal::Goal;
 
 /// A run of the live cluster until it reaches a goal.

@@ -9,7 +9,7 @@ use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::log::{Entry, EntryId, proposed_instance};
 use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected items.

@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::watch::{Watch, WatchRequest};
+use epaxos_core::script::command::WatchRequest;
+use epaxos_core::script::watch::Watch;
 use epaxos_protocol::id::ReplicaId;
 
 /// A watch and its latest lines.
@@ -22,11 +23,10 @@ impl Watching {
     /// Executes `watch`. Without words, it returns the lines so far.
     pub(crate) fn perform(
         &mut self,
-        words: &[String],
+        request: WatchRequest,
         view: &View,
         current: ReplicaId,
     ) -> ScriptResult {
-        let request = WatchRequest::parse(words)?;
         if request == WatchRequest::Show && self.watch.is_some() {
             return Ok(self.lines.iter().cloned().collect());
         }

@@ -38,8 +38,7 @@ use crate::panes::faults::matrix::LinkMatrix;
 use crate::text;
 use crate::text::{cell, left};
 use epaxos_core::observe::links::{Delay, LinkId};
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::{DupTarget, ScopeWord};
+use epaxos_core::script::command::{NetworkChange, Scope, ScriptCommand};
 use epaxos_protocol::id::ReplicaId;
 
 /// The matrix of links and replicas.
@@ -80,29 +79,26 @@ impl FaultsPane {
             let sentence = format!("{} has no link to itself", self.link_cell.from);
             return cx.notify(sentence, Severity::Bad);
         };
-        let LinkId { from, to } = link;
         let conditions = &cx.view.conditions;
-        let on = vec![ScopeWord::Replica(from), ScopeWord::Replica(to)];
-        let ends = (Some(from), Some(to));
-        let command = match command {
-            UiCommand::Cut => cut(link, !conditions.cuts.contains(&link)),
+        let change = match command {
+            UiCommand::Cut => return cx.submit(cut(link, !conditions.cuts.contains(&link))),
             UiCommand::CutBothWays => return cut_both_ways(link, cx),
             UiCommand::LoseMore => {
                 let percent = next_above(conditions.loss.of(link), &PERCENTAGES);
-                ScriptCommand::Loss { percent, from: ends.0, to: ends.1 }
+                NetworkChange::Loss(percent, Some(link))
             }
             UiCommand::DuplicateMore => {
                 let percent = next_above(conditions.duplicates.of(link), &PERCENTAGES);
-                ScriptCommand::Dup { first: DupTarget::Percent(percent), rest: on }
+                NetworkChange::Dup(percent, Some(link))
             }
             UiCommand::DelayMore => {
                 let now = conditions.link_delays.of(link);
                 let longer = DELAYS.iter().find(|delay| delay.max > now.max);
-                ScriptCommand::Delay { delay: longer.copied().unwrap_or_default(), on }
+                NetworkChange::Delay(longer.copied().unwrap_or_default(), Scope::Link(Some(link)))
             }
-            _ => ScriptCommand::Heal { from: ends.0, to: ends.1 },
+            _ => NetworkChange::Heal(Some(link)),
         };
-        cx.submit(command);
+        cx.submit(change.into());
     }
 
     /// Returns what the selected link offers, for each letter of the legend.
@@ -130,20 +126,18 @@ impl FaultsPane {
             let verb = if cx.view.replica(replica).up { "crash" } else { "restart" };
             return format!("{verb} {replica}");
         };
-        let LinkId { from, to } = link;
         let conditions = &cx.view.conditions;
-        let on = vec![ScopeWord::Replica(from), ScopeWord::Replica(to)];
         let (loss, duplicates) = (conditions.loss.of(link), conditions.duplicates.of(link));
         let delay = conditions.link_delays.of(link);
-        let command = if loss == 0 && !delay.is_none() {
-            ScriptCommand::Delay { delay, on }
+        let change = if loss == 0 && !delay.is_none() {
+            NetworkChange::Delay(delay, Scope::Link(Some(link)))
         } else if loss == 0 && duplicates > 0 {
-            ScriptCommand::Dup { first: DupTarget::Percent(duplicates), rest: on }
+            NetworkChange::Dup(duplicates, Some(link))
         } else {
             let percent = if loss == 0 { PERCENTAGES[0] } else { loss };
-            ScriptCommand::Loss { percent, from: Some(from), to: Some(to) }
+            NetworkChange::Loss(percent, Some(link))
         };
-        command.to_string()
+        ScriptCommand::Network(change).to_string()
     }
 }
 
@@ -247,8 +241,8 @@ impl Pane for FaultsPane {
     }
 }
 
-fn cut(LinkId { from, to }: LinkId, cuts: bool) -> ScriptCommand {
-    if cuts { ScriptCommand::Cut { from, to } } else { ScriptCommand::Uncut { from, to } }
+fn cut(link: LinkId, cuts: bool) -> ScriptCommand {
+    ScriptCommand::Network(if cuts { NetworkChange::Cut(link) } else { NetworkChange::Uncut(link) })
 }
 
 /// Cuts a link in both directions. If both are cut, restores them.

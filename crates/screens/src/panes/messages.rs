@@ -22,10 +22,10 @@ use crate::panes::messages::deliverables::{Deliverable, Deliverables};
 use crate::text::{self, brief, cell, column, number, right, whole};
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::count::counted;
+use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::{DupTarget, MessageTerm};
+use epaxos_core::script::command::{MessageSelector, ScriptCommand};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Message;
 
@@ -105,17 +105,15 @@ impl Pane for MessagesPane {
                     cx.trigger(selected.input());
                 }
             }
-            UiCommand::Drop => {
-                self.send_for_message(cx, |id| ScriptCommand::Drop { which: vec![id] });
-            }
-            UiCommand::Duplicate => self.send_for_message(cx, |id| ScriptCommand::Dup {
-                first: DupTarget::Term(id),
-                rest: Vec::new(),
-            }),
+            UiCommand::Drop => self.send_for_message(cx, ScriptCommand::Drop),
+            UiCommand::Duplicate => self.send_for_message(cx, ScriptCommand::Dup),
             UiCommand::Hold => {
                 let selected = self.list.selected_message(&cx.view);
                 if let Some(kind) = selected.map(|flight| flight.envelope.message.kind()) {
-                    cx.submit(ScriptCommand::Hold { which: vec![MessageTerm::Kind(kind)] });
+                    cx.submit(ScriptCommand::Hold(Filter {
+                        kind: Some(kind),
+                        ..Filter::default()
+                    }));
                 }
             }
             _ => return Handled::Ignored,
@@ -212,9 +210,9 @@ impl Pane for MessagesPane {
 }
 
 impl MessagesPane {
-    fn send_for_message(&self, cx: &mut Context, command: fn(MessageTerm) -> ScriptCommand) {
+    fn send_for_message(&self, cx: &mut Context, command: fn(MessageSelector) -> ScriptCommand) {
         match self.list.selected() {
-            Some(Deliverable::Message(id)) => cx.submit(command(MessageTerm::Id(id))),
+            Some(Deliverable::Message(id)) => cx.submit(command(MessageSelector::Id(id))),
             Some(Deliverable::Timer(_)) => cx.notify("a timer can only be fired", Severity::Bad),
             None => {}
         }

@@ -42,10 +42,10 @@ use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::export::space_time::DiagramPart;
 use epaxos_core::observe::count::counted;
+use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::{DupTarget, MessageTerm};
+use epaxos_core::script::command::{MessageSelector, ScriptCommand};
 use epaxos_protocol::id::InstanceId;
 
 const CONTEXT: KeyContext = KeyContext::Pane("space-time");
@@ -181,7 +181,7 @@ impl SpaceTimePane {
     /// selected event.
     fn open(&self, cx: &mut Context) {
         match self.rows.flight(&cx.view).map(|flight| flight.envelope.id) {
-            Some(id) => cx.submit(ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] }),
+            Some(id) => cx.submit(ScriptCommand::Deliver(MessageSelector::Id(id))),
             None => cx.navigate(Navigation::EventDetails),
         }
     }
@@ -374,15 +374,13 @@ impl Pane for SpaceTimePane {
 /// Drops or duplicates the selected message, or holds all messages of its kind.
 fn change_message(command: UiCommand, cx: &mut Context) {
     let Some(flight) = cx.selection.flight(&cx.view) else { return };
-    let message = MessageTerm::Id(flight.envelope.id);
+    let message = MessageSelector::Id(flight.envelope.id);
     let command = match command {
-        UiCommand::Drop => ScriptCommand::Drop { which: vec![message] },
-        UiCommand::Duplicate => {
-            ScriptCommand::Dup { first: DupTarget::Term(message), rest: Vec::new() }
-        }
+        UiCommand::Drop => ScriptCommand::Drop(message),
+        UiCommand::Duplicate => ScriptCommand::Dup(message),
         _ => {
             let kind = flight.envelope.message.kind();
-            ScriptCommand::Hold { which: vec![MessageTerm::Kind(kind)] }
+            ScriptCommand::Hold(Filter { kind: Some(kind), ..Filter::default() })
         }
     };
     cx.submit(command);

@@ -3,12 +3,12 @@
 use std::mem;
 use std::time::Duration;
 
-use crate::context::proposals::{Progress, Proposal, Proposals, Submission};
+use crate::context::proposals::{Progress, Proposal, Proposals};
 use crate::context::reach;
 use epaxos_core::explain::waits_for;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 
 /// What a turn waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl Turn {
         }
         self.restart();
         // Any other command than a proposal may have removed the obstacle.
-        if Submission::of(command).is_none() {
+        if !command.proposes() {
             proposals.set_overdue(false);
         }
     }

@@ -130,13 +130,6 @@ fn message(app: &App) -> Option<(String, Style)> {
     if let (Showing::Demo, Some(demo)) = (cx.showing(), &cx.demo) {
         return Some((demo.sentence.clone(), theme.strong()));
     }
-    if let Some(warning) = &cx.feedback.warning {
-        let said = cx.feedback.message.as_ref().map(|(said, _)| format!("{said}; "));
-        return Some((
-            format!("! {}warning: {warning}", said.unwrap_or_default()),
-            theme.notable(),
-        ));
-    }
     let news = cx.watching.news();
     let (said, style) = match (app.edited_line().and_then(Prompt::error), &cx.feedback.message) {
         (Some(error), _) => {

@@ -7,7 +7,7 @@ use crate::shell::rates::RateChange;
 use crate::shell::saving::Save;
 use crate::shell::timeline_command::TimelineCommand;
 use crate::theme::Theme;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_protocol::id::ReplicaId;
 

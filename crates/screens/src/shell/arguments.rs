@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use epaxos_core::observe::quoting;
+use epaxos_core::observe::quoting::Word;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
 
@@ -30,35 +32,32 @@ impl From<ParseIdError> for ArgumentError {
 
 /// The arguments that a row has not read yet.
 pub(crate) struct Arguments<'a> {
-    text: &'a str,
-    /// `None` if a quotation mark is not closed.
-    words: Option<VecDeque<String>>,
+    words: VecDeque<Word<'a>>,
     /// The replicas that were read. The monitor checks that they exist before it executes the line.
     replicas: Vec<ReplicaId>,
 }
 
 impl<'a> Arguments<'a> {
     pub(super) fn new(text: &'a str) -> Self {
-        // `shlex` would treat a step such as `#12` as the start of a comment.
-        let escaped = if text.starts_with('#') { &format!("\\{text}") } else { text };
-        Self { text, words: shlex::split(escaped).map(VecDeque::from), replicas: Vec::new() }
+        Self { words: quoting::words(text).collect(), replicas: Vec::new() }
     }
 
     /// Reads all arguments as one text, which may be empty.
-    pub(crate) fn text(&mut self) -> &'a str {
-        self.words = Some(VecDeque::new());
-        self.text
+    pub(crate) fn text(&mut self) -> Result<String, ArgumentError> {
+        Ok(self.words()?.join(" "))
     }
 
-    /// Reads all arguments as one text. `what` describes it for the error, as in "a file".
-    pub(crate) fn needed_text(&mut self, what: &'static str) -> Result<&'a str, ArgumentError> {
-        Some(self.text()).filter(|text| !text.is_empty()).ok_or(ArgumentError::Missing(what))
+    /// Reads all arguments as they are written, for a field or a language that splits them itself.
+    pub(crate) fn written(&mut self) -> String {
+        self.words.drain(..).map(|word| word.written).collect::<Vec<_>>().join(" ")
     }
 
     /// Reads the next word, if there is one.
     pub(crate) fn word(&mut self) -> Result<Option<String>, ArgumentError> {
-        let unclosed = || "a quotation mark is not closed".to_owned();
-        Ok(self.words.as_mut().ok_or_else(unclosed)?.pop_front())
+        match self.words.pop_front() {
+            Some(word) if word.is_open => Err(quoting::UNCLOSED.to_owned().into()),
+            word => Ok(word.map(|word| word.text().into_owned())),
+        }
     }
 
     /// Reads the next word. `what` describes it for the error, as in "a branch".
@@ -73,9 +72,8 @@ impl<'a> Arguments<'a> {
 
     /// Reads the next word if it is this one.
     pub(crate) fn keyword(&mut self, keyword: &str) -> bool {
-        let words =
-            self.words.as_mut().filter(|words| words.front().is_some_and(|first| first == keyword));
-        words.and_then(VecDeque::pop_front).is_some()
+        let is_next = self.words.front().is_some_and(|first| first.text() == keyword);
+        is_next && self.words.pop_front().is_some()
     }
 
     /// Reads a replica. The action can rely on its existence in the displayed cluster.
@@ -87,7 +85,10 @@ impl<'a> Arguments<'a> {
 
     /// Reads all arguments as the goal of a search.
     pub(crate) fn goal(&mut self) -> Result<Goal, ArgumentError> {
-        let goal = Goal::parse(self.needed_text("a goal")?)?;
+        if self.words.is_empty() {
+            return Err(ArgumentError::Missing("a goal"));
+        }
+        let goal = Goal::parse(&self.written())?;
         self.replicas.extend(goal.replicas());
         Ok(goal)
     }

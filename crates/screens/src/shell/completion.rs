@@ -4,17 +4,20 @@ use crate::shell::front_end::FrontEnd;
 use crate::shell::help;
 use crate::shell::row::Row;
 use crate::shell::tab::{BegunLine, NAMES_MAX};
+use epaxos_core::observe::quoting;
+use epaxos_core::observe::quoting::Word;
 
 pub use crate::shell::tab::KnownNames;
 
 /// Returns the byte at which the last word of `line` starts, and the possible completions of that
 /// word.
 pub fn candidates(line: &str, known: &KnownNames) -> (usize, Vec<String>) {
-    let start = line
-        .rfind(char::is_whitespace)
-        .map_or(0, |space| space + line[space..].chars().next().map_or(0, char::len_utf8));
-    let word = &line[start..];
-    let before: Vec<&str> = line[..start].split_whitespace().collect();
+    let mut words: Vec<Word> = quoting::words(line).collect();
+    let last = words.pop_if(|word| word.end() == line.len());
+    let start = last.as_ref().map_or(line.len(), |word| word.start);
+    let begun = last.map(|word| word.text().into_owned()).unwrap_or_default();
+    let word = begun.as_str();
+    let before: Vec<&str> = words.iter().map(|word| word.written).collect();
     let mut candidates = match before.as_slice() {
         [] if word.starts_with('@') => {
             (0..known.replicas).map(|index| format!("@R{index}")).collect()
@@ -34,7 +37,12 @@ pub fn candidates(line: &str, known: &KnownNames) -> (usize, Vec<String>) {
             arguments.into_iter().flatten().chain(ends).collect()
         }
     };
-    candidates.retain(|candidate| candidate.starts_with(word) && candidate != word);
+    // The user need not type the quotation marks of a key.
+    let meaning = |candidate: &str| {
+        quoting::words(candidate).map(|word| word.text().into_owned()).collect::<Vec<_>>().join(" ")
+    };
+    candidates
+        .retain(|candidate| meaning(candidate).starts_with(word) && *candidate != line[start..]);
     candidates.truncate(NAMES_MAX);
     (start, candidates)
 }
@@ -77,7 +85,12 @@ mod tests {
         let known = KnownNames {
             withheld: &[],
             replicas: 3,
-            keys: vec!["x".to_owned(), "xylophone".to_owned(), "ключ".to_owned()],
+            keys: vec![
+                "x".to_owned(),
+                "xylophone".to_owned(),
+                "ключ".to_owned(),
+                "my key".to_owned(),
+            ],
             instances: vec!["R0.1".to_owned(), "R0.0".to_owned()],
             messages: vec!["R0-5".to_owned()],
             rules: vec!["kind=Commit to=R1".to_owned()],
@@ -136,7 +149,14 @@ mod tests {
         assert_eq!(offered("preview R0"), ["R0-5"]);
         assert_eq!(offered("break pa"), ["path="]);
         assert_eq!(offered("break path=s"), ["path=slow"]);
-        assert_eq!(offered("break seq>3 key="), ["key=x", "key=xylophone", "key=ключ"]);
+        assert_eq!(
+            offered("break seq>3 key="),
+            ["key=x", "key=xylophone", "key=ключ", r#"key="my key""#]
+        );
+        for line in ["get my", "get 'my k", r#"txn if "a b" = 1 and "m"#] {
+            assert_eq!(offered(line), [r#""my key""#], "{line}");
+        }
+        assert_eq!(offered("put 'my key' 1 "), ["@R0", "@R1", "@R2"]);
         assert_eq!(offered("observer "), ["R0", "R1", "R2", "all"]);
         assert_eq!(offered("export s"), ["shiviz", "svg", "space-time", "script"]);
         assert_eq!(offered("theme c"), ["contrast"]);

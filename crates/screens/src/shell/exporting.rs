@@ -85,27 +85,16 @@ pub struct Export {
 }
 
 impl Export {
-    /// Parses a format and an optional file name.
-    pub(crate) fn parse(words: &str, replace: bool) -> Result<Self, String> {
-        let (format, file) = words.split_once(char::is_whitespace).unwrap_or((words, ""));
+    /// Checks the name of a format, and that of a file, which may be empty.
+    pub(crate) fn new(format: &str, file: String, replace: bool) -> Result<Self, String> {
         let format = ExportFormat::parse(format)?;
-        let file = file.trim();
         if replace && file.is_empty() {
             return Err(format!("export! {format} needs the name of a file"));
         }
-        let file = (!file.is_empty()).then(|| unquoted(file));
+        let file = (!file.is_empty()).then_some(file);
         if let Some(file) = &file {
             check_file_name(Path::new(file), format.extension())?;
         }
         Ok(Self { format, file, replace })
     }
-}
-
-/// Removes the quotation marks of a file name that is quoted as in a shell.
-pub(super) fn unquoted(file: &str) -> String {
-    let unquoted = shlex::split(file).and_then(|words| match words.as_slice() {
-        [word] => Some(word.clone()),
-        _ => None,
-    });
-    unquoted.unwrap_or_else(|| file.to_owned())
 }

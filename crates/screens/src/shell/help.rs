@@ -8,7 +8,7 @@ use crate::shell::line::Line;
 use crate::shell::row::{Row, When};
 use crate::shell::table::TOPICS;
 use crate::text;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session;
 
 /// A line to type, and its effect.

@@ -6,8 +6,10 @@ use crate::shell::arguments::{ArgumentError, Arguments};
 use crate::shell::row::{Row, Syntax};
 use crate::shell::suggestion;
 use crate::shell::table::TARGET;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::typed::TypedLine;
+use epaxos_core::observe::quoting;
+use epaxos_core::observe::quoting::Word;
+use epaxos_core::script::command::{Inspection, ScriptCommand};
+use epaxos_core::script::typed::is_step_number;
 use epaxos_protocol::id::ReplicaId;
 
 /// A parsed line.
@@ -23,10 +25,11 @@ impl Line {
     /// Parses a line. Returns `None` for an empty line or a comment. The error is one sentence.
     pub(crate) fn parse(text: &str) -> Result<Option<Self>, String> {
         let text = without_sign(text);
-        let words = TypedLine::without_comment(text);
+        let words = without_comment(text);
         match split(&words) {
             Some((row, "")) => Self::of_name(row).map(Some),
             Some((row, rest)) if !matches!(row.syntax, Syntax::Script) => {
+                check_comment(text, &words)?;
                 Self::read(row, rest).map(Some)
             }
             // The grammar repairs some spellings, so it gets the line as it is.
@@ -61,9 +64,7 @@ impl Line {
             _ if !text.is_empty() => {
                 return Err(format!("{name} takes no arguments; remove \"{text}\""));
             }
-            Syntax::Script => Action::Script(
-                ScriptCommand::from_words([name.to_owned()]).map_err(|error| error.to_string())?,
-            ),
+            Syntax::Script => return Ok(Self::of_script(name)?.expect("a name is no comment")),
             Syntax::Bare(action) => action(),
             Syntax::Key => {
                 Action::Key(row.key_command().expect("a row without an action has a key"))
@@ -75,8 +76,8 @@ impl Line {
     fn new(row: &'static Row, action: Action) -> Self {
         let replicas = match &action {
             // The monitor answers it, so no cluster checks it.
-            Action::Script(ScriptCommand::Why(asked)) => {
-                asked.question().map(|question| question.replicas()).unwrap_or_default()
+            Action::Script(ScriptCommand::Inspect(Inspection::Why(question))) => {
+                question.replicas()
             }
             _ => Vec::new(),
         };
@@ -86,7 +87,9 @@ impl Line {
     fn of_script(text: &str) -> Result<Option<Self>, String> {
         let command = ScriptCommand::parse(text).map_err(|error| error.to_string())?;
         Ok(command.map(|command| {
-            let row = Row::named(command.name()).expect("every script command has a row");
+            let printed = command.to_string();
+            let row = printed.split(' ').next().and_then(Row::named);
+            let row = row.expect("every script command has a row");
             Self::new(row, Action::Script(command))
         }))
     }
@@ -115,18 +118,23 @@ impl Line {
     }
 }
 
-/// Returns why a valid line may not do what the user means.
-pub(crate) fn warning(line: &str) -> Option<String> {
-    if let Ok(typed) = TypedLine::parse(line) {
-        return typed?.warning;
+/// Returns the words of a line up to its comment. A step such as `#12` directly after the command begins none.
+pub(crate) fn without_comment(line: &str) -> String {
+    let is_kept = |(index, word): &(usize, Word)| {
+        !word.is_comment() || *index == 1 && is_step_number(word.written)
+    };
+    let kept = quoting::words(line).enumerate().take_while(is_kept);
+    kept.map(|(_, word)| word.written).collect::<Vec<_>>().join(" ")
+}
+
+/// Refuses a line such as `what-if drop #2`, whose step would begin a comment. `kept` is the line without that.
+fn check_comment(line: &str, kept: &str) -> Result<(), String> {
+    match quoting::words(line).nth(quoting::words(kept).count()).map(|word| word.written) {
+        Some(step) if is_step_number(step) => {
+            Err(format!("{step} begins a comment here; a step comes directly after the command"))
+        }
+        _ => Ok(()),
     }
-    // In `what-if drop #2`, the step begins a comment.
-    let words = TypedLine::without_comment(line).split_whitespace().count();
-    let comment = line.split_whitespace().nth(words)?;
-    let is_step = comment.strip_prefix('#')?.parse::<u64>().is_ok();
-    is_step.then(|| {
-        format!("{comment} begins a comment here; a step comes directly after the command")
-    })
 }
 
 /// Removes the sign that the palette, the lessons and the hints put before a command.

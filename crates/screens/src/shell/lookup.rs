@@ -53,7 +53,7 @@ mod tests {
 
     use super::*;
     use crate::shell::line::Line;
-    use epaxos_core::script::grammar::ScriptCommand;
+    use epaxos_core::script::command::ScriptCommand;
 
     #[test]
     fn each_name_has_one_row() {

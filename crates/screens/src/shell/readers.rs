@@ -9,7 +9,7 @@ use crate::shell::saving::Save;
 use crate::shell::timeline_command::{Destination, TimelineCommand};
 use crate::theme::Theme;
 use epaxos_core::control::cluster::ProposedOperation;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::command::Operation;
 
@@ -92,7 +92,7 @@ pub(crate) fn what_if(line: &mut Arguments) -> Read {
 }
 
 pub(crate) fn screen(line: &mut Arguments) -> Read {
-    let name = line.text();
+    let name = &line.text()?;
     let view = match name.to_ascii_lowercase().as_str() {
         // Alone, the titles of these panes are other commands.
         "why" => Some(Action::Enlarge(PaneId::Why)),
@@ -103,18 +103,23 @@ pub(crate) fn screen(line: &mut Arguments) -> Read {
 }
 
 pub(crate) fn theme(line: &mut Arguments) -> Read {
-    let name = line.text();
+    let name = &line.text()?;
     name.parse()
         .map(Action::Theme)
         .map_err(|_| unknown("theme", name, &Theme::ALL.map(Theme::name)))
 }
 
 pub(crate) fn save(line: &mut Arguments, replace: bool) -> Read {
-    Ok(Action::Save(Save::parse(line.needed_text("the name of a file")?, replace)?))
+    let file = line.text()?;
+    if file.is_empty() {
+        return Err(ArgumentError::Missing("the name of a file"));
+    }
+    Ok(Action::Save(Save::new(file, replace)?))
 }
 
 pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {
-    Ok(Action::Export(Export::parse(line.needed_text("a format and a file")?, replace)?))
+    let format = line.needed_word("a format and a file")?;
+    Ok(Action::Export(Export::new(&format, line.text()?, replace)?))
 }
 
 fn destination(word: &str) -> Result<Destination, String> {
@@ -148,7 +153,7 @@ fn operation(word: &str) -> Result<Operation, String> {
         return Err(format!("remove \"as={request}\"; the request gets a new name"));
     }
     let none = || format!("\"{word}\" is not an operation, such as \"put x 2\"");
-    proposal.map(|(proposal, _)| proposal.operation).ok_or_else(none)
+    proposal.map(|(proposal, _)| proposal.operation.clone()).ok_or_else(none)
 }
 
 /// Returns the error for a missing or unknown name.

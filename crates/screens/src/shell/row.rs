@@ -8,7 +8,7 @@ use crate::shell::action::Action;
 use crate::shell::arguments::{ArgumentError, Arguments};
 use crate::shell::tab::Completer;
 use crate::shell::usage::CommandUsage;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 
 /// A command.
 pub struct Row {

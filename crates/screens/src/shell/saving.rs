@@ -1,7 +1,5 @@
 //! The files for pictures of the screen.
 
-use crate::shell::exporting::unquoted;
-
 /// A request to save a picture of the screen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Save {
@@ -12,9 +10,8 @@ pub struct Save {
 }
 
 impl Save {
-    /// Parses a file name, whose extension determines the format.
-    pub(crate) fn parse(file: &str, replace: bool) -> Result<Self, String> {
-        let file = unquoted(file);
+    /// Checks a file name, whose extension determines the format.
+    pub(crate) fn new(file: String, replace: bool) -> Result<Self, String> {
         let ending = file.rsplit_once('.').map(|(name, ending)| (name, ending.to_lowercase()));
         match ending {
             Some((name, ending)) if !name.is_empty() && ["txt", "svg"].contains(&&*ending) => {

@@ -7,6 +7,7 @@ use crate::theme::Theme;
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::observe::view::View;
+use epaxos_protocol::command::text;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
@@ -91,7 +92,7 @@ impl BegunLine<'_> {
         if self.word.starts_with('@') {
             return self.receivers();
         }
-        let keys = self.known.keys.iter().filter(|_| takes_key).cloned();
+        let keys = self.known.keys.iter().filter(|_| takes_key).map(|key| text(key.as_bytes()));
         keys.chain(words(keywords)).collect()
     }
 
@@ -252,7 +253,7 @@ pub(crate) fn event(line: &BegunLine) -> Vec<String> {
             words(["path=", "kind=", "from=", "to=", "key=", "instance=", "component>", "seq>"])
         }
         Some("path") => prefixed("path=", Path::ALL),
-        Some("key") => prefixed("key=", &line.known.keys),
+        Some("key") => prefixed("key=", line.known.keys.iter().map(|key| text(key.as_bytes()))),
         Some(_) => conditions(line),
     }
 }

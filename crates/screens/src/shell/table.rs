@@ -9,8 +9,8 @@ use crate::shell::action::{Action, Onward};
 use crate::shell::row::{Needs, Row, When};
 use crate::shell::timeline_command::TimelineCommand as Time;
 use crate::shell::{readers, tab};
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::StepCount;
+use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::command::StepCount;
 
 /// The commands for one task.
 pub(crate) struct Topic {
@@ -73,7 +73,7 @@ const STEPPING: &[Row] = &[
     on_screen("stop").about("", "Pause what is playing").means(|| Action::Stop).when(When::Playing),
     on_screen("speed")
         .about("STEPS", "Set the speed of recorded steps: per second, faster or slower")
-        .reads("speed 5", |line| Ok(Action::Speed(line.text().parse()?)))
+        .reads("speed 5", |line| Ok(Action::Speed(line.text()?.parse()?)))
         .tab(tab::speed),
     on_screen("faster").key(Key::Faster),
     on_screen("slower").key(Key::Slower),
@@ -82,7 +82,7 @@ const STEPPING: &[Row] = &[
     script("deliver").tab(tab::messages).when(When::HeldMessage),
     anywhere("deliver all")
         .about("", "Deliver messages until none is left, as step all does")
-        .means(|| Action::Script(ScriptCommand::Step { count: StepCount::All }))
+        .means(|| Action::Script(ScriptCommand::Step(StepCount::All)))
         .when(When::Steppable),
     script("drop").key(Key::Drop).tab(tab::messages).when(When::HeldMessage),
     script("dup").tab(tab::dup).when(When::HeldMessage),
@@ -103,7 +103,7 @@ const QUESTIONS: &[Row] = &[
     script("order").when(When::EvenReadOnly),
     anywhere("glossary")
         .about("[WORD]", "Explain a word, a column or a sign of the screen")
-        .reads("glossary ballot", |line| Ok(Action::Glossary(line.text().to_owned()))),
+        .reads("glossary ballot", |line| Ok(Action::Glossary(line.text()?))),
     on_screen("explain-pane").key(Key::ExplainPane).also(&["legend"]),
     on_screen("observer")
         .about("R|all", "Show the instances as one replica sees them, or as all do")
@@ -219,12 +219,12 @@ const LEARNING: &[Row] = &[
     anywhere("learn")
         .also(&["challenge", "challenges", "tutorial"])
         .about("[N]", "List the lessons and challenges, or take one")
-        .reads("learn 1", |line| Ok(Action::Learn(line.text().to_owned())))
+        .reads("learn 1", |line| Ok(Action::Learn(line.text()?)))
         .tab(tab::lesson),
     on_screen("demo").about("", "Watch a conflict, a crash and a recovery").means(|| Action::Demo),
     anywhere("next")
         .about("", "Go on in a lesson or after a challenge; elsewhere, step")
-        .means(|| Action::NextOr(ScriptCommand::Step { count: StepCount::Some(1) })),
+        .means(|| Action::NextOr(ScriptCommand::Step(StepCount::Some(1)))),
     anywhere("continue")
         .about("", "Go on in a lesson or after a challenge; elsewhere, run")
         .means(|| Action::NextOr(ScriptCommand::Run)),
@@ -260,12 +260,12 @@ const LEARNING: &[Row] = &[
     anywhere("lesson")
         .key(Key::Lesson)
         .also(&["back to the lesson"])
-        .reads("lesson 1", |line| Ok(Action::Learn(line.text().to_owned())))
+        .reads("lesson 1", |line| Ok(Action::Learn(line.text()?)))
         .tab(tab::lesson),
     anywhere("lessons")
         .key(Key::Lessons)
         .also(&["all lessons"])
-        .reads("lessons 1", |line| Ok(Action::Learn(line.text().to_owned()))),
+        .reads("lessons 1", |line| Ok(Action::Learn(line.text()?))),
     anywhere("next-part").key(Key::NextPart),
     anywhere("previous-part").key(Key::PreviousPart),
     anywhere("answer-a").key(Key::Answer(0)).also(&["a"]),
@@ -296,7 +296,7 @@ const VIEWS: &[Row] = &[
     on_screen("filter")
         .key(Key::OpenFilter)
         .about("TEXT", "Filter the list that has the focus, or else the trace")
-        .reads("filter kind=Commit", |line| Ok(Action::Filter(line.text().to_owned())))
+        .reads("filter kind=Commit", |line| Ok(Action::Filter(line.written())))
         .tab(tab::filter),
     on_screen("theme")
         .about("NAME", "Change the colours: dark, light, mono or contrast")
@@ -418,7 +418,7 @@ const MONITOR: &[Row] = &[
     anywhere("help")
         .also(&["?"])
         .about("[NAME]", "Show the main commands, or explain a command, a topic or a term")
-        .reads("help put", |line| Ok(Action::Help(line.text().to_owned())))
+        .reads("help put", |line| Ok(Action::Help(line.text()?)))
         .when(When::EvenReadOnly),
     on_screen("palette").key(Key::OpenPalette),
     on_screen("prompt").key(Key::OpenPrompt),

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Message;

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_screens::screen_event::ScreenEvent;
 use fastrand::Rng;
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::shell::{go, person};
 use epaxos_screens::area::inner;
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::overlay::Overlay;
@@ -203,15 +204,36 @@ fn the_header_warns_that_strangers_can_connect() {
 }
 
 #[test]
-fn a_warning_outlasts_the_answer_until_the_next_key() {
+fn a_doubtful_line_is_refused_with_the_line_that_means_its_text() {
     let mut user = User::new((120, 40));
     user.press(":");
     user.type_in("put x @R2");
     user.press("Enter");
     let text = user.text();
-    assert!(text.contains("= ok; warning: @R2 is a key or value here, not the replica"), "{text}");
+    assert!(text.contains(r#"if you mean this text, write put x "@R2""#), "{text}");
+    assert!(user.view().log.is_empty());
     user.type_in("SET\u{a0}y “a b”");
-    assert!(!user.text().contains("warning"));
     user.press("Enter");
     assert!(user.text().contains("put y \"a b\" = ok"), "{}", user.text());
+}
+
+#[test]
+fn quotation_marks_mean_the_same_in_every_command() {
+    let mut user = person(ScriptedCluster::new(5));
+    for (line, answer) in [
+        (r#"put cfg {"port":80}; get cfg"#, r#"get cfg = "{\"port\":80}""#),
+        (r#"put "a\tb" "\xff"; list a"#, r#"{"a\tb"="\xff"}"#),
+        (r#"put 'my key' 1; break key="my key"; break"#, r#"break key="my key""#),
+        (r#"unbreak; until key="my key""#, "already true"),
+    ] {
+        go(&mut user, line);
+        assert!(user.text().contains(answer), "{line}\n{}", user.text());
+    }
+    user.type_in("get my");
+    user.press("Tab Enter");
+    assert!(user.text().contains(r#"get "my key" = 1"#), "{}", user.text());
+    go(&mut user, r#"trace; filter "put cfg""#);
+    let trace = user.rows_of(PaneId::Trace).unwrap();
+    let mut lines = trace.iter().filter(|row| !row.trim().is_empty()).peekable();
+    assert!(lines.peek().is_some() && lines.all(|row| row.contains("put cfg")), "{trace:#?}");
 }

@@ -11,7 +11,7 @@ use epaxos_core::observe::cluster_event::{
 };
 use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};

@@ -10,7 +10,7 @@ use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::links::Delay;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::script::session::{Session, pause_at_breakpoint};
 use epaxos_core::sim::cluster::SimulatedCluster;

@@ -1,7 +1,7 @@
 //! Time travel, branches and what-if runs. None of them changes the live cluster.
 
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::branch_format::known;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_screens::app::{App, Mode};

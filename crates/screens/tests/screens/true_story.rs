@@ -7,7 +7,7 @@ use epaxos_core::explain::{Story, explain};
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::log::Entry;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, ReplicaId};

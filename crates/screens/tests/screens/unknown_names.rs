@@ -185,12 +185,12 @@ fn a_goal_checks_its_replicas() {
 
 #[test]
 fn a_step_that_begins_a_comment_gets_a_warning() {
-    for (line, warns) in
+    for (line, is_refused) in
         [("what-if drop #2", true), ("what-if #2 drop", false), ("goto #2 # early", false)]
     {
         let mut user = person(ScriptedCluster::conflict());
         go(&mut user, line);
-        assert_eq!(user.app.context.feedback.warning.is_some(), warns, "{line}");
+        assert_eq!(user.text().contains("#2 begins a comment here"), is_refused, "{line}");
     }
 }
 

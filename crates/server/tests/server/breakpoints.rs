@@ -7,7 +7,7 @@ use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::query::Query;
 use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{BranchId, RunTree};

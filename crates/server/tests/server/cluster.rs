@@ -6,7 +6,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::{Report, Request};
 use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim;
 use epaxos_protocol::command::{Command as ClientCommand, Operation, Outcome, RequestId};
@@ -446,7 +446,7 @@ fn serve_ends_with_its_monitor_even_during_a_command() {
     let (sender, requests) = mpsc::unbounded_channel();
     let (reports, received_reports) = mpsc::unbounded_channel();
     let thread = std::thread::spawn(move || serve(cluster, requests, &reports));
-    let command = ScriptCommand::Sleep { duration: Duration::from_hours(1) };
+    let command = ScriptCommand::Sleep(Duration::from_hours(1));
     sender.send(Request { id: 0, default_replica: ReplicaId(0), command }).unwrap();
     drop((sender, received_reports));
     thread.join().unwrap();

@@ -7,7 +7,7 @@ use crate::support::live::{attach, perform, start_live, try_perform, without_rec
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::{Report, Request};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;

@@ -14,7 +14,7 @@ const EXAMPLES: &[&str] = &[
     "txn if x = 1 then put y 2 else get x",
     "list jobs/ limit 10",
     "watch x",
-    "batch 'put x 1' 'get y'",
+    r#"batch "put x 1" "get y""#,
     "burst 20 conflict=30",
     "load 5/s conflict=20",
     "slow 400ms",
@@ -68,13 +68,13 @@ pub(super) fn sentence(command: &clap::Command, error: &clap::Error) -> String {
     let reason = if error.kind() == ErrorKind::MissingRequiredArgument {
         format!("{name} needs the {}", missing_argument(command, error))
     } else if let Some(word) = context(error, ContextKind::InvalidValue) {
-        invalid_word(word, error.source())
+        invalid_value(word, error.source())
     } else {
         let word = context(error, ContextKind::InvalidArg).unwrap_or_default();
         if command.get_arguments().next().is_none() {
             format!("{name} takes no arguments; remove '{}'", word.escape_debug())
         } else {
-            invalid_word(word, None)
+            invalid_value(word, None)
         }
     };
     with_example(&reason, name)
@@ -100,21 +100,30 @@ fn missing_argument(command: &clap::Command, error: &clap::Error) -> String {
     help.split([',', ';', ':', '[']).next().unwrap_or_default().trim().to_lowercase()
 }
 
-fn invalid_word(word: &str, cause: Option<&(dyn Error + 'static)>) -> String {
-    let word = word.escape_debug();
-    let Some(cause) = cause else { return format!("'{word}' is invalid here") };
-    if cause.is::<ParseIntError>() {
-        return format!("'{word}' is not a valid number");
+fn invalid_value(word: &str, cause: Option<&(dyn Error + 'static)>) -> String {
+    match cause {
+        None => format!("'{}' is invalid here", word.escape_debug()),
+        Some(cause) if cause.is::<ParseIntError>() => {
+            format!("'{}' is not a valid number", word.escape_debug())
+        }
+        Some(cause) => invalid_word(word, &cause.to_string()),
     }
-    let reason = cause.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
+}
+
+pub(in crate::script) fn invalid_word(word: &str, reason: &str) -> String {
+    let reason = reason.split_whitespace().collect::<Vec<_>>().join(" ");
     // Most reasons begin with the word.
-    if reason.starts_with('"') { reason } else { format!("'{word}' is invalid here: {reason}") }
+    if reason.starts_with('"') {
+        return reason;
+    }
+    format!("'{}' is invalid here: {reason}", word.escape_debug())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::script::grammar::{GRAMMAR, ScriptCommand};
+    use crate::script::command::ScriptCommand;
+    use crate::script::grammar::GRAMMAR;
 
     #[test]
     fn each_command_with_arguments_has_a_valid_example() {

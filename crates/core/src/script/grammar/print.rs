@@ -1,116 +1,157 @@
 //! Formats a command as the line that parses to it.
 
-use std::borrow::Cow;
 use std::fmt;
 
-use crate::script::grammar::ScriptCommand;
-use crate::script::words::{StepCount, delay_word, time_word};
+use crate::control::cluster::ProposedOperation;
+use crate::observe::links::LinkId;
+use crate::script::command::WatchRequest;
+use crate::script::command::{
+    Burst, Inspection, MemberChange, MessageSelector, NetworkChange, Scope, ScriptCommand,
+    StepCount,
+};
+use crate::script::topology;
+use crate::script::words::{At, delay_word, time_word};
+use epaxos_protocol::command::text;
 use epaxos_protocol::id::ReplicaId;
 
 impl fmt::Display for ScriptCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (name, arguments) = self.words();
-        f.write_str(name)?;
-        arguments.iter().try_for_each(|word| write!(f, " {}", quoted(word)))
-    }
-}
-
-/// Quotes a word if necessary, so that it parses as one word.
-fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "_-./@=%:+,<>!#".contains(c);
-    // An unquoted word that starts with # is a comment.
-    if !word.is_empty() && !word.starts_with('#') && word.chars().all(plain) {
-        return word.to_owned();
-    }
-    // shlex cannot quote a NUL. A parsed line contains none.
-    shlex::try_quote(word).map_or_else(|_| word.replace('\0', ""), Cow::into_owned)
-}
-
-impl ScriptCommand {
-    /// Returns the first word of the command.
-    pub fn name(&self) -> &'static str {
-        self.words().0
-    }
-
-    /// Returns the name and the arguments of the command. They parse to the same command.
-    fn words(&self) -> (&'static str, Vec<String>) {
-        let ends = |from: &Option<ReplicaId>, to: &Option<ReplicaId>| {
-            from.iter().chain(to).map(ToString::to_string).collect::<Vec<_>>()
+        let line = match self {
+            Self::Propose { at, operations } => proposal(operations) + &receiver(*at),
+            Self::Burst(burst) => writes(*burst),
+            Self::Load(Some(load)) => format!("load {load}"),
+            Self::Load(None) => "load off".to_owned(),
+            Self::Watch(request) => watch(request),
+            Self::Pause => "pause".to_owned(),
+            Self::Run => "run".to_owned(),
+            Self::Step(StepCount::All) => "step all".to_owned(),
+            Self::Step(StepCount::Some(count)) => format!("step {count}"),
+            Self::Round => "round".to_owned(),
+            Self::Break(query) => format!("break {query}"),
+            Self::Unbreak(query) => format!("unbreak {query}"),
+            Self::Deliver(which) => format!("deliver {which}"),
+            Self::Drop(which) => format!("drop {which}"),
+            Self::Dup(which) => format!("dup {which}"),
+            Self::Hold(rule) => format!("hold {rule}"),
+            Self::Release(rule) => format!("release {rule}"),
+            Self::Network(change) => network(change),
+            Self::Wake { replica } => format!("wake {replica}"),
+            Self::Clock { replica, time } => format!("clock {replica} {}", time_word(*time)),
+            Self::Crash { replica } => format!("crash {replica}"),
+            Self::Restart { replica } => format!("restart {replica}"),
+            Self::Wipe { replica } => format!("wipe {replica}"),
+            Self::Reconnect { replica, from } => format!("reconnect {replica} {}", series(from)),
+            Self::Unreachable { replica, peers } => {
+                format!("unreachable {replica} {}", series(peers))
+            }
+            Self::Members { change: MemberChange::Replace(replaced), at } => {
+                format!("replace {}{}", series(replaced.iter()), receiver(*at))
+            }
+            Self::Members { change: MemberChange::Resize(size), at } => {
+                format!("resize {size}{}", receiver(*at))
+            }
+            Self::Settle => "settle".to_owned(),
+            Self::Sleep(duration) => format!("sleep {}", time_word(*duration)),
+            Self::Inspect(asked) => inspection(asked),
         };
+        // An absent argument leaves a space.
+        f.write_str(line.trim_end())
+    }
+}
+
+impl fmt::Display for MessageSelector {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Put { key, value, to } => {
-                ("put", [key.clone(), value.clone()].into_iter().chain(strings(to)).collect())
-            }
-            Self::Get { key, to } => ("get", [vec![key.clone()], strings(to)].concat()),
-            Self::Del { key, to } => ("del", [vec![key.clone()], strings(to)].concat()),
-            Self::Cas { words } => ("cas", words.clone()),
-            Self::Txn { words } => ("txn", words.clone()),
-            Self::List { words } => ("list", words.clone()),
-            Self::Watch { words } => ("watch", words.clone()),
-            Self::Batch { parts } => ("batch", parts.iter().map(ToString::to_string).collect()),
-            Self::Burst { count, options } => {
-                let options = options.iter().map(ToString::to_string);
-                ("burst", std::iter::once(count.to_string()).chain(options).collect())
-            }
-            Self::Load { rate, conflict } => {
-                ("load", [strings(rate.as_slice()), strings(conflict.as_slice())].concat())
-            }
-            Self::Slow { duration } => ("slow", strings(duration.as_slice())),
-            Self::Pause => ("pause", vec![]),
-            Self::Run => ("run", vec![]),
-            Self::Step { count: StepCount::All } => ("step", vec!["all".to_owned()]),
-            Self::Step { count: StepCount::Some(count) } => ("step", vec![count.to_string()]),
-            Self::Round => ("round", vec![]),
-            Self::Break { terms } => ("break", strings(terms)),
-            Self::Unbreak { terms } => ("unbreak", strings(terms)),
-            Self::Preview { next } => ("preview", vec![next.to_string()]),
-            Self::Deliver { which } => ("deliver", strings(which)),
-            Self::Drop { which } => ("drop", strings(which)),
-            Self::Dup { first, rest } => {
-                ("dup", std::iter::once(first.to_string()).chain(strings(rest)).collect())
-            }
-            Self::Hold { which } => ("hold", strings(which)),
-            Self::Release { which } => ("release", strings(which)),
-            Self::Wake { replica } => ("wake", vec![replica.to_string()]),
-            Self::Clock { replica, time } => ("clock", vec![replica.to_string(), time_word(*time)]),
-            Self::Partition { groups } => ("partition", strings(groups)),
-            Self::Cut { from, to } => ("cut", vec![from.to_string(), to.to_string()]),
-            Self::Uncut { from, to } => ("uncut", vec![from.to_string(), to.to_string()]),
-            Self::Heal { from, to } => ("heal", ends(from, to)),
-            Self::Loss { percent, from, to } => {
-                ("loss", std::iter::once(percent.to_string()).chain(ends(from, to)).collect())
-            }
-            Self::Delay { delay, on } => {
-                ("delay", std::iter::once(delay_word(*delay)).chain(strings(on)).collect())
-            }
-            Self::Topology { sites } => ("topology", sites.clone()),
-            Self::Seed { seed } => ("seed", vec![seed.to_string()]),
-            Self::Crash { replica } => ("crash", vec![replica.to_string()]),
-            Self::Restart { replica } => ("restart", vec![replica.to_string()]),
-            Self::Reconnect { replica, from } => ("reconnect", replicas(*replica, from)),
-            Self::Unreachable { replica, peers } => ("unreachable", replicas(*replica, peers)),
-            Self::Wipe { replica } => ("wipe", vec![replica.to_string()]),
-            Self::Replace { words } => ("replace", strings(words)),
-            Self::Resize { size, at } => (
-                "resize",
-                [size.to_string()].into_iter().chain(at.map(|at| format!("@{}", at.0))).collect(),
-            ),
-            Self::Settle => ("settle", vec![]),
-            Self::Answered => ("answered", vec![]),
-            Self::Sleep { duration } => ("sleep", vec![time_word(*duration)]),
-            Self::Status { instance } => ("status", strings(instance.as_slice())),
-            Self::Order => ("order", vec![]),
-            Self::Why(question) => ("why", question.written()),
-            Self::Help { command } => ("help", command.iter().cloned().collect()),
+            Self::Id(id) => id.fmt(f),
+            Self::Filter(filter) => filter.fmt(f),
         }
     }
 }
 
-/// Formats each item.
-fn strings<T: ToString>(items: &[T]) -> Vec<String> {
-    items.iter().map(ToString::to_string).collect()
+fn proposal(operations: &[ProposedOperation]) -> String {
+    let line = |ProposedOperation { operation, request }: &ProposedOperation| {
+        let words = series(operation.words().iter().map(|word| operand(word)));
+        let name = request.as_ref().map(|request| {
+            let name = format!("{request:#}");
+            let (client, number) = name.rsplit_once('#').unwrap_or_default();
+            format!(" as={}#{number}", text(client.as_bytes()))
+        });
+        words + &name.unwrap_or_default()
+    };
+    match operations {
+        [only] => line(only),
+        several => {
+            format!("batch {}", series(several.iter().map(|one| text(line(one).as_bytes()))))
+        }
+    }
 }
 
-fn replicas(first: ReplicaId, others: &[ReplicaId]) -> Vec<String> {
-    std::iter::once(&first).chain(others).map(ToString::to_string).collect()
+/// Prints a word of an operation. This sign of a condition would get quotation marks as a value.
+fn operand(word: &[u8]) -> String {
+    if word == b"!=" { "!=".to_owned() } else { text(word) }
+}
+
+fn writes(Burst { count, keys, conflict }: Burst) -> String {
+    let keys = (keys != Burst::USUAL_KEYS).then(|| format!("keys={keys}"));
+    let conflict = (conflict > 0).then(|| format!("conflict={conflict}"));
+    format!("burst {count} {}", series(keys.into_iter().chain(conflict)))
+}
+
+fn watch(request: &WatchRequest) -> String {
+    match request {
+        WatchRequest::Show => "watch".to_owned(),
+        WatchRequest::Off => "watch off".to_owned(),
+        WatchRequest::Start(prefix, at) => {
+            format!("watch {}{}", text(prefix.as_bytes()), receiver(*at))
+        }
+    }
+}
+
+fn network(change: &NetworkChange) -> String {
+    let ends = |link: &Option<LinkId>| series(link.iter().flat_map(|link| [link.from, link.to]));
+    match change {
+        NetworkChange::Partition(sides) => {
+            format!("partition {}", sides.iter().map(series).collect::<Vec<_>>().join(" / "))
+        }
+        NetworkChange::Cut(LinkId { from, to }) => format!("cut {from} {to}"),
+        NetworkChange::Uncut(LinkId { from, to }) => format!("uncut {from} {to}"),
+        NetworkChange::Heal(link) => format!("heal {}", ends(link)),
+        NetworkChange::Loss(percent, link) => format!("loss {percent} {}", ends(link)),
+        NetworkChange::Dup(percent, link) => format!("dup {percent} {}", ends(link)),
+        NetworkChange::Delay(delay, Scope::Link(link)) => {
+            format!("delay {} {}", delay_word(*delay), ends(link))
+        }
+        NetworkChange::Delay(delay, Scope::Messages(filter)) => {
+            format!("delay {} {filter}", delay_word(*delay))
+        }
+        NetworkChange::Topology(Some(sites)) => format!("topology {}", topology::to_words(sites)),
+        NetworkChange::Topology(None) => "topology none".to_owned(),
+        NetworkChange::Slow(motion) => format!("slow {motion}"),
+        NetworkChange::Seed(seed) => format!("seed {seed}"),
+    }
+}
+
+fn inspection(asked: &Inspection) -> String {
+    match asked {
+        Inspection::Status(instance) => format!("status {}", series(instance)),
+        Inspection::Order => "order".to_owned(),
+        Inspection::Why(question) => format!("why {question}"),
+        Inspection::Preview(next) => format!("preview {next}"),
+        Inspection::Answered => "answered".to_owned(),
+        Inspection::Load => "load".to_owned(),
+        Inspection::Topology => "topology".to_owned(),
+        Inspection::Breakpoints => "break".to_owned(),
+        Inspection::Help(name) => {
+            format!("help {}", series(name.iter().map(|name| text(name.as_bytes()))))
+        }
+    }
+}
+
+fn receiver(at: Option<ReplicaId>) -> String {
+    at.map(|replica| format!(" {}", At(replica))).unwrap_or_default()
+}
+
+/// Joins items with spaces.
+fn series(items: impl IntoIterator<Item = impl ToString>) -> String {
+    items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(" ")
 }

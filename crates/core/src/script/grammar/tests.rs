@@ -1,8 +1,11 @@
 //! Tests of the grammar: commands print as they were typed, and errors have a reason.
 
 use super::*;
+use crate::control::cluster::ProposedOperation;
 use crate::observe::links::LinkId;
-use crate::script::words::At;
+use crate::script::command::{MessageSelector, NetworkChange, StepCount};
+use epaxos_protocol::command::{Operation, RequestId};
+use epaxos_protocol::id::ReplicaId;
 use proptest::prelude::*;
 
 fn parse(line: &str) -> ScriptCommand {
@@ -22,16 +25,21 @@ fn reason_for(line: &str) -> String {
 fn a_command_prints_as_it_was_typed() {
     for line in [
         "put x 1",
-        "put x 'hello world' @R4",
+        r#"put x "hello world" @R4"#,
         "put x 1 as=alice#7",
-        "del x @R2 as=alice#7",
-        "get x 'as=the other one#18446744073709551615'",
-        "batch 'put x 1 as=alice#7' 'get x' @R1",
+        "del x as=alice#7 @R2",
+        r##"get x as="the other one"#18446744073709551615"##,
+        r#"batch "put x 1 as=alice#7" "get x" @R1"#,
         "put -k -1",
         "get x @R2",
         "del x",
-        "batch 'put x 1' 'get y' 'del z' @R2",
+        r#"batch "put x 1" "get y" "del z" @R2"#,
         "burst 20 keys=3 conflict=30",
+        r#"break key="my key" !"put x""#,
+        "replace R1 R2 @R0",
+        "resize 7",
+        "topology revisited-5",
+        "slow 400ms",
         "load",
         "load off",
         "load 5/s conflict=20",
@@ -80,7 +88,7 @@ fn a_command_prints_as_it_was_typed() {
     ] {
         assert_eq!(parse(line).to_string(), line);
     }
-    assert_eq!(parse("step"), ScriptCommand::Step { count: StepCount::Some(1) });
+    assert_eq!(parse("step"), ScriptCommand::Step(StepCount::Some(1)));
     assert_eq!(parse("put x -1").to_string(), "put x -1");
     assert_eq!(parse("sleep 1200ms").to_string(), "sleep 1s200ms");
     assert_eq!(ScriptCommand::parse("  # a comment"), Ok(None));
@@ -89,13 +97,13 @@ fn a_command_prints_as_it_was_typed() {
 #[test]
 fn a_command_with_a_grammar_of_its_own_prints_as_it_was_typed() {
     for line in [
-        "cas x 1 2 @R1 as=alice#7",
+        "cas x 1 2 as=alice#7 @R1",
         "cas --absent x -- @R1",
-        "txn if x = 1 and y != 2 then put x 'a b' else get x",
-        "list",
-        "list @R1",
-        "list '' after x limit 2",
-        "batch 'cas --delete x 1 as=alice#7' 'txn get x and get y' 'list jobs/' @R1",
+        r#"txn if x = 1 and y != 2 then put x "a b" else get x"#,
+        r#"list "" @R1"#,
+        "put -- -h",
+        r#"list "" after x limit 2"#,
+        r#"batch "cas --delete x 1 as=alice#7" "txn get x and get y" "list jobs/" @R1"#,
         "watch jobs/ @R1",
         "watch off",
     ] {
@@ -152,20 +160,13 @@ fn an_invalid_load_is_rejected_with_a_reason() {
 
 #[test]
 fn dup_accepts_a_percentage_or_messages() {
-    let share = |percent, link| Ok(Duplication::Share(percent, link));
-    let duplication = |line: &str| match parse(line) {
-        ScriptCommand::Dup { first, rest } => Duplication::from_words(first, &rest),
-        other => panic!("{other:?}"),
-    };
+    let share = |percent, link| ScriptCommand::Network(NetworkChange::Dup(percent, link));
     let link = LinkId { from: ReplicaId(0), to: ReplicaId(3) };
-    assert_eq!(duplication("dup 5"), share(5, None));
-    assert_eq!(duplication("dup 5%"), share(5, None));
-    assert_eq!(duplication("dup 5 R0 R3"), share(5, Some(link)));
-    assert!(matches!(duplication("dup R0-5"), Ok(Duplication::Messages(MessageSelector::Id(_)))));
-    assert!(matches!(
-        duplication("dup to=R0"),
-        Ok(Duplication::Messages(MessageSelector::Filter(_)))
-    ));
+    assert_eq!(parse("dup 5"), share(5, None));
+    assert_eq!(parse("dup 5%"), share(5, None));
+    assert_eq!(parse("dup 5 R0 R3"), share(5, Some(link)));
+    assert!(matches!(parse("dup R0-5"), ScriptCommand::Dup(MessageSelector::Id(_))));
+    assert!(matches!(parse("dup to=R0"), ScriptCommand::Dup(MessageSelector::Filter(_))));
     assert!(error("dup R0").contains("\"R0\" is not a message, such as R0-5"));
     assert!(error("dup R0").contains("nor a percentage of future messages"));
     assert!(error("dup 101").contains("\"101\" is not a percentage from 0 to 100"));
@@ -220,8 +221,13 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_a_valid_key_and_value(key in "\\PC{1,9}", value in "\\PC{0,9}") {
-        let put = ScriptCommand::Put { key, value, to: vec![ProposalWord::At(At(ReplicaId(1)))] };
-        prop_assert_eq!(ScriptCommand::parse(&put.to_string()), Ok(Some(put)));
+    fn any_text_is_a_valid_key_value_and_client(
+        texts in proptest::collection::vec(".{1,9}|[-@at=R1,;#'\"\\\\ ]{1,6}|at=R1|@R1", 3),
+        count in 1..3usize,
+    ) {
+        let request = (!texts[2].starts_with('~')).then(|| RequestId::named(&texts[2], 7));
+        let put = ProposedOperation { operation: Operation::put(&texts[0], &texts[1]), request };
+        let command = ScriptCommand::Propose { at: None, operations: vec![put; count] };
+        prop_assert_eq!(ScriptCommand::parse(&command.to_string()), Ok(Some(command)));
     }
 }

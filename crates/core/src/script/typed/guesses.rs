@@ -1,8 +1,9 @@
 //! The ways in which people guess the syntax. A guess with one meaning is repaired, and another one gets
 //! the corrected line as advice.
 
-use crate::script::grammar::ScriptCommand;
-use crate::script::typed::quoting::{is_step_number, spellings, written_words};
+use crate::observe::quoting;
+use crate::script::command::ScriptCommand;
+use crate::script::typed::signs::{closed_words, is_step_number, spellings};
 use crate::script::words::{At, command_name};
 use epaxos_protocol::id::ReplicaId;
 
@@ -14,7 +15,10 @@ pub(super) fn repaired(line: &str) -> String {
     let repair = match command_name(first).as_str() {
         "partition" => Some(format!("{first} {}", rest.replace(['|', '/'], " / "))),
         "why" => {
-            let step = written_words(line).nth(1).filter(|word| is_step_number(word));
+            let step = quoting::words(line)
+                .nth(1)
+                .map(|word| word.written)
+                .filter(|word| is_step_number(word));
             step.map(|step| line.replacen(step, &format!("'{step}'"), 1))
         }
         // After an incomplete command, the replica would become a key or a value.
@@ -62,7 +66,7 @@ fn moved(words: &[&str], index: usize) -> Option<ScriptCommand> {
 }
 
 fn command(line: &str) -> Option<ScriptCommand> {
-    ScriptCommand::from_words(shlex::split(line).filter(|words| !words.is_empty())?).ok()
+    ScriptCommand::from_words(&closed_words(line)?).ok()
 }
 
 /// The number of words among which a misplaced replica is sought. Each attempt parses the whole line.

@@ -34,31 +34,42 @@ fn a_line_with_one_reading_is_accepted() {
 }
 
 #[test]
-fn a_valid_line_keeps_its_meaning_and_gets_a_warning() {
-    for (line, quoted, warning) in [
-        ("put x @R2", "put x '@R2'", "@R2 is a key or value here, not the replica"),
-        ("get at=R2", "get 'at=R2'", "at=R2 is a key or value here, not the replica"),
-        ("put x as=bob#7 @R1", "put x 'as=bob#7' @R1", "not the name of the request"),
-        ("get x;", "get 'x;'", "the semicolon is part of the text x;"),
-        ("put x 'a b';", "put x 'a b;'", "the semicolon is part"),
-        ("put x, 1", "put 'x,' 1", "the comma is part of the text x,"),
-        ("put x “a”", "put x '“a”'", "the typographic quotation mark is part of the text “a”"),
-        ("get x\u{a0}@R1", "get 'x\u{a0}@R1'", "the special space U+00A0 is part of"),
-        ("get x\u{200b}", "get 'x\u{200b}'", "the invisible character U+200B is part of"),
-        ("batch 'get x;' @R1", "batch \"get 'x;'\" @R1", "the semicolon is part"),
-        ("break key=x;", "break 'key=x;'", "the semicolon is part"),
+fn a_doubtful_line_is_refused_with_its_quoted_form() {
+    for (line, quoted, reason) in [
+        ("put x @R2", r#"put x "@R2""#, "@R2 is a key or value here, not the replica"),
+        ("get at=R2", r#"get "at=R2""#, "at=R2 is a key or value here, not the replica"),
+        ("put x as=bob#7 @R1", r#"put x "as=bob#7" @R1"#, "not the name of the request"),
+        ("get x;", r#"get "x;""#, "the semicolon is part of the text x;"),
+        ("put x 'a b';", r#"put x "a b;""#, "the semicolon is part"),
+        ("put x, 1;", r#"put "x," "1;""#, "the comma is part of the text x,"),
+        ("put x “a”", r#"put x "“a”""#, "the typographic quotation mark is part of the text “a”"),
+        ("get x\u{a0}@R1", r#"get "x\u{a0}@R1""#, "the special space U+00A0 is part of"),
+        ("get x\u{200b}", r#"get "x\u{200b}""#, "the invisible character U+200B is part of"),
+        ("break key=x;", r#"break "key=x;""#, "the semicolon is part"),
+        (r"put x C:\tmp", r#"put x "C:\\tmp""#, "loses its backslash"),
+        (r#"put x a="b""#, r#"put x "a=\"b\"""#, "loses its quotation marks"),
+        (r#"put x "a","b""#, r#"put x "\"a\",\"b\"""#, "loses its quotation marks"),
+        (r#"cas x a"b c""#, r#"cas x "a\"b" "c\"""#, "the quotation mark is part"),
     ] {
-        let (doubtful, meant) = (typed(line), typed(quoted));
-        assert_eq!((doubtful.command, None), (meant.command, meant.warning), "{line}");
-        assert!(doubtful.warning.expect(line).contains(warning), "{line}");
+        let refusal = ScriptCommand::parse(line).expect_err(line).to_string();
+        assert!(refusal.contains(reason) && refusal.ends_with(quoted), "{line}: {refusal}");
+        ScriptCommand::parse(quoted).expect(quoted);
     }
-    let path = typed(r"put x C:\tmp");
-    assert_eq!(path.command, typed("put x C:tmp").command);
-    assert!(path.warning.unwrap().contains("loses its backslash"));
+    assert!(ScriptCommand::parse("batch 'get x;' 'get y'").is_err());
     for line in
         ["put x @R2 @R1", "put x @home", "put x a;b", "get x # y;", r"put x a\ b", "get l’a"]
     {
-        assert_eq!(typed(line).warning, None, "{line}");
+        ScriptCommand::parse(line).expect(line);
+    }
+}
+
+#[test]
+fn quotation_marks_within_a_word_are_text() {
+    for value in [r#"{"port":80}"#, r#"["a","b"]"#, "it's"] {
+        assert_eq!(
+            typed(&format!("put x {value}")),
+            typed(&format!("put x {}", shown::quoted(value)))
+        );
     }
 }
 
@@ -66,17 +77,20 @@ fn a_valid_line_keeps_its_meaning_and_gets_a_warning() {
 fn an_error_names_the_cause() {
     let spaces = "quote a text with spaces";
     for (line, error) in [
-        ("put x a b c @R1", &*format!("'b' is one word too many; {spaces}: put x 'a b c' @R1")),
-        ("put x 5 ms", &format!("'ms' is one word too many; {spaces}: put x '5 ms'")),
-        ("get my key", &format!("'key' is one word too many; {spaces}: get 'my key'")),
+        ("put x a b c @R1", &*format!("'b' is one word too many; {spaces}: put x \"a b c\" @R1")),
+        ("put x 5 ms", &format!("'ms' is one word too many; {spaces}: put x \"5 ms\"")),
+        ("get my key", &format!("'key' is one word too many; {spaces}: get \"my key\"")),
         ("put x 1 @R1 now", "'now' is one word too many"),
         ("put x “a b", "the quotation mark '“' is not closed"),
         ("put x 1; get x", "a line holds one command; begin a new line before 'get'"),
         ("pause; step", "a line holds one command; begin a new line before 'step'"),
         ("put x = 1", WITHOUT_EQUALS),
         ("put x=1", WITHOUT_EQUALS),
-        ("put x #fff", "'#fff' begins a comment; put it in quotation marks: put x '#fff'"),
-        ("batch get x", "put each operation in quotation marks, such as batch 'put x 1' 'get y'"),
+        ("put x #fff", "'#fff' begins a comment; put it in quotation marks: put x \"#fff\""),
+        (
+            "batch get x",
+            "put each operation in quotation marks, such as batch \"put x 1\" \"get y\"",
+        ),
         ("Settel", "unknown command 'Settel'; did you mean settle?"),
         ("read\u{a0}x", "unknown command 'read'; did you mean get?"),
         ("// two writes", "unknown command '//'; a comment begins with #"),
@@ -123,9 +137,8 @@ fn another_guess_gets_the_corrected_line() {
 proptest! {
     #[test]
     fn no_repair_changes_a_valid_line(line in "(put|get|sleep) [x1s “”'\";#@R\\\\\u{a0}\u{200b}]{0,12}") {
-        let parsed = ScriptCommand::parse(&line);
-        if let Some(Ok(command)) = shlex::split(line.trim()).map(ScriptCommand::from_words) {
-            prop_assert_eq!(parsed, Ok(Some(command)));
+        if let Ok(literal) = TypedLine::word_for_word(line.trim()) {
+            prop_assert_eq!(TypedLine::parse(&line), Ok(literal));
         }
     }
 }

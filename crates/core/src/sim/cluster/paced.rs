@@ -10,7 +10,7 @@ use crate::control::request::{Report, ScriptResult};
 use crate::control::stepwise::{Stepwise, TimedEvent, next_to_deliver};
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::network::NetworkConditions;
-use crate::script::grammar::ScriptCommand;
+use crate::script::command::{Burst, ScriptCommand};
 use crate::script::session::{ScriptRequest, Session, pause_at_breakpoint};
 use crate::sim::cluster::SimulatedCluster;
 use epaxos_protocol::id::ReplicaId;
@@ -73,19 +73,19 @@ impl PacedCluster {
         // Under a load, a cluster may never be idle.
         let may_rest = !cluster.view.conditions.paused && cluster.view.load.is_none();
         match command {
-            ScriptCommand::Sleep { duration } => self.waited < *duration,
+            ScriptCommand::Sleep(duration) => self.waited < *duration,
             ScriptCommand::Settle => may_rest && self.waited < SETTLE_MAX && is_moving(),
             _ => false,
         }
     }
 
     fn perform(&mut self, command: &ScriptCommand) -> ScriptResult {
-        let slept = ScriptCommand::Sleep { duration: Duration::ZERO };
+        let slept = ScriptCommand::Sleep(Duration::ZERO);
         let command = match command {
-            ScriptCommand::Burst { count, .. } if *count > BURST_MAX => {
+            ScriptCommand::Burst(Burst { count, .. }) if *count > BURST_MAX => {
                 return Err(format!("a burst in the simulator has at most {BURST_MAX} commands"));
             }
-            ScriptCommand::Sleep { .. } => &slept,
+            ScriptCommand::Sleep(_) => &slept,
             command => command,
         };
         let result = self.session.perform(&mut self.cluster, command);

@@ -8,9 +8,9 @@ use crate::context::{Context, Severity};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::StepCount;
+use epaxos_core::script::command::{Burst, Inspection, NetworkChange, ScriptCommand};
 use epaxos_core::script::session::Session;
-use epaxos_core::script::words::StepCount;
 use epaxos_core::timeline::tree::BranchId;
 
 impl Context {
@@ -24,7 +24,9 @@ impl Context {
             return self.play_move(command);
         }
         self.jobs.check_idle_for(command)?;
-        if !command.is_read_only() || matches!(command, ScriptCommand::Preview { .. }) {
+        if !command.is_read_only()
+            || matches!(command, ScriptCommand::Inspect(Inspection::Preview(_)))
+        {
             self.timeline.run_tree.check_reproducible()?;
         }
         check_size(command, &self.view)?;
@@ -38,9 +40,9 @@ impl Context {
         // A user who picks deliveries wants to pick the next one too.
         let is_by_hand = matches!(
             command,
-            ScriptCommand::Step { count: StepCount::Some(_) }
+            ScriptCommand::Step(StepCount::Some(_))
                 | ScriptCommand::Round
-                | ScriptCommand::Deliver { .. }
+                | ScriptCommand::Deliver(_)
         );
         if is_by_hand && self.has_real_time() && self.stands_still() {
             self.pause_branch();
@@ -76,11 +78,11 @@ impl Context {
         // After an undo, a command is a new move.
         let has_next = self.has_next_step() && self.showing() != Showing::Challenge;
         match command {
-            ScriptCommand::Step { count: StepCount::Some(count) } if has_next => {
+            ScriptCommand::Step(StepCount::Some(count)) if has_next => {
                 self.skip_steps((*count).into());
             }
-            ScriptCommand::Step { count: StepCount::All } if has_next => self.skip_steps(u64::MAX),
-            ScriptCommand::Step { .. } if is_main => {
+            ScriptCommand::Step(StepCount::All) if has_next => self.skip_steps(u64::MAX),
+            ScriptCommand::Step(_) if is_main => {
                 self.notify(self.showing().end(), Severity::Plain);
             }
             _ if !self.has_real_time() => return false,
@@ -99,7 +101,7 @@ impl Context {
     fn apply_on_branch(&mut self, command: &ScriptCommand) -> Result<(), String> {
         let Some(replay) = &mut self.timeline.replay else { return Ok(()) };
         replay.session.at = self.selection.target;
-        let all = matches!(command, ScriptCommand::Step { count: StepCount::All });
+        let all = matches!(command, ScriptCommand::Step(StepCount::All));
         let output = if all {
             replay.cluster.arm_breakpoints();
             Ok(Vec::new())
@@ -111,7 +113,7 @@ impl Context {
         self.record_branch_events();
         let output = output?;
         // No step shows the idle end of a sleep.
-        if let ScriptCommand::Sleep { duration } = command
+        if let ScriptCommand::Sleep(duration) = command
             && !paused
         {
             let idle = before.saturating_add(*duration).saturating_sub(self.view.series.present());
@@ -168,8 +170,8 @@ impl Context {
 /// Whether a command only says how the run goes on. It needs no branch, and sets none in motion.
 fn is_preparation(command: &ScriptCommand, has_real_time: bool) -> bool {
     match command {
-        ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. } => true,
-        ScriptCommand::Pause | ScriptCommand::Slow { .. } => has_real_time,
+        ScriptCommand::Break(_) | ScriptCommand::Unbreak(_) => true,
+        ScriptCommand::Pause | ScriptCommand::Network(NetworkChange::Slow(_)) => has_real_time,
         _ => false,
     }
 }
@@ -177,10 +179,10 @@ fn is_preparation(command: &ScriptCommand, has_real_time: bool) -> bool {
 /// Refuses a command that would take too long.
 fn check_size(command: &ScriptCommand, view: &View) -> Result<(), String> {
     match (command, view.load) {
-        (ScriptCommand::Burst { count, .. }, _) if *count > BURST_MAX => {
+        (ScriptCommand::Burst(Burst { count, .. }), _) if *count > BURST_MAX => {
             Err(format!("a burst in a branch has at most {BURST_MAX} commands"))
         }
-        (ScriptCommand::Sleep { duration }, Some(load))
+        (ScriptCommand::Sleep(duration), Some(load))
             if !view.conditions.paused
                 && duration.as_millis() * u128::from(load.rate.thousandths) / 1_000_000
                     > u128::from(BURST_MAX) =>

@@ -7,6 +7,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::timeline::link;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::what_if::StepChange;
+use epaxos_protocol::command::text;
 
 impl Context {
     pub(crate) fn execute_timeline_command(
@@ -18,7 +19,7 @@ impl Context {
             TimelineCommand::GoTo(destination) => self.go_to_destination(&destination)?,
             TimelineCommand::Bookmark(name) => {
                 let name = self.timeline.bookmark(name);
-                let name = shlex::try_quote(&name).unwrap_or_default();
+                let name = text(name.as_bytes());
                 self.notify(format!("goto {name} returns to this position"), Severity::Good);
             }
             TimelineCommand::Branch(name) => self.begin_branch(name.as_deref())?,

@@ -7,7 +7,7 @@ use crate::shell::rates::PRESENTATION_RATE;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::replay_step::ReplayStep;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 impl Context {

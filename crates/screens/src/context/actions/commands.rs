@@ -10,9 +10,10 @@ use crate::keys::KeyContext;
 use crate::shell::rates::RateChange;
 use crate::shell::row::{Row, When};
 use crate::shell::timeline_command::{Destination, TimelineCommand};
+use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::links::LinkId;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::StepCount;
+use epaxos_core::script::command::StepCount;
+use epaxos_core::script::command::{NetworkChange, ScriptCommand};
 
 impl Context {
     /// Executes a command of the shared state. Returns false for all other commands.
@@ -21,19 +22,19 @@ impl Context {
             UiCommand::PauseOrRun => self.play_or_pause(),
             UiCommand::Step | UiCommand::StepAll if self.waits_for_release(command) => {}
             UiCommand::Step => self.step(),
-            UiCommand::StepAll => self.submit(ScriptCommand::Step { count: StepCount::All }),
+            UiCommand::StepAll => self.submit(ScriptCommand::Step(StepCount::All)),
             UiCommand::Round => self.submit(ScriptCommand::Round),
             UiCommand::Play => self.play(),
             UiCommand::Faster => self.change_speed(RateChange::Faster),
             UiCommand::Slower => self.change_speed(RateChange::Slower),
             UiCommand::Present => self.toggle_presentation(),
-            UiCommand::Release => self.submit(ScriptCommand::Release { which: Vec::new() }),
+            UiCommand::Release => self.submit(ScriptCommand::Release(Filter::default())),
             UiCommand::Wake => {
                 let replica = self.selection.replica();
                 self.submit(ScriptCommand::Wake { replica });
             }
             UiCommand::CrashOrRestart => self.submit(self.selection.crash_or_restart(&self.view)),
-            UiCommand::HealAll => self.submit(ScriptCommand::Heal { from: None, to: None }),
+            UiCommand::HealAll => self.submit(NetworkChange::Heal(None).into()),
             UiCommand::Observer => self.selection.next_observer(&self.view),
             UiCommand::Mouse => self.toggle_mouse(),
             UiCommand::NextTheme => {

@@ -4,20 +4,17 @@ use std::time::Duration;
 
 use crate::context::{Context, Severity, ShownCluster};
 use crate::shell::front_end::FrontEnd;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::load::LoadWord;
+use epaxos_core::script::command::ScriptCommand;
 
 /// Whether other clients of the cluster would notice a command. A proposal is what any client does.
 pub(crate) fn disturbs(command: &ScriptCommand) -> bool {
     let is_harmless = command.is_read_only()
-        || command.proposal().is_some()
         || matches!(
             command,
-            ScriptCommand::Batch { .. }
+            ScriptCommand::Propose { .. }
                 | ScriptCommand::Settle
-                | ScriptCommand::Answered
-                | ScriptCommand::Sleep { .. }
-                | ScriptCommand::Load { rate: Some(LoadWord::Off), .. }
+                | ScriptCommand::Sleep(_)
+                | ScriptCommand::Load(None)
         );
     !is_harmless
 }

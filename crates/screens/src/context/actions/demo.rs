@@ -7,8 +7,7 @@ use crate::command::UiCommand;
 use crate::context::demo::{Cue, Demo};
 use crate::context::{Context, Severity};
 use epaxos_core::observe::slow_motion::SlowMotion;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::load::LoadWord;
+use epaxos_core::script::command::{NetworkChange, ScriptCommand};
 
 impl Context {
     /// Starts the demo with the next tick.
@@ -35,11 +34,11 @@ impl Context {
     /// paused it to have a closer look.
     pub(crate) fn end_demo(&mut self) -> bool {
         let Some(demo) = self.demo.take() else { return false };
-        let mut commands = vec![ScriptCommand::Load { rate: Some(LoadWord::Off), conflict: None }];
+        let mut commands = vec![ScriptCommand::Load(None)];
         let is_paused = self.stands_still();
         // A simulated message would take no time at all.
         if !is_paused && !self.front_end().is_in_browser() {
-            commands.push(ScriptCommand::Slow { duration: Some(SlowMotion::default()) });
+            commands.push(NetworkChange::Slow(SlowMotion::default()).into());
         }
         if !is_paused {
             commands.extend(demo.repair(&self.view));

@@ -2,9 +2,9 @@
 
 use crate::context::Context;
 use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::command::StepCount;
 use epaxos_core::script::stepping::steppable;
-use epaxos_core::script::words::StepCount;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 
@@ -31,7 +31,7 @@ impl Context {
             return self.fire_timer(replica);
         }
         let number = self.requests.next;
-        self.submit(ScriptCommand::Step { count: StepCount::Some(count) });
+        self.submit(ScriptCommand::Step(StepCount::Some(count)));
         if let Some(pending) = self.requests.pending.get_mut(&number) {
             pending.is_step = true;
         }

@@ -7,8 +7,7 @@ use crate::context::player::Ahead;
 use crate::context::{Context, Severity};
 use crate::shell::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
 use epaxos_core::observe::log::EntryId;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::DupTarget;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
@@ -86,32 +85,26 @@ impl Context {
     /// Starts a new set of change marks if the command causes steps. Releases the views if it acts on the
     /// cluster.
     pub(super) fn mark_step_start(&mut self, command: &ScriptCommand) {
-        let steps = match command {
-            ScriptCommand::Put { .. }
-            | ScriptCommand::Get { .. }
-            | ScriptCommand::Del { .. }
-            | ScriptCommand::Cas { .. }
-            | ScriptCommand::Txn { .. }
-            | ScriptCommand::List { .. }
-            | ScriptCommand::Batch { .. }
-            | ScriptCommand::Burst { .. }
-            | ScriptCommand::Step { .. }
-            | ScriptCommand::Round
-            | ScriptCommand::Deliver { .. }
-            | ScriptCommand::Drop { .. }
-            | ScriptCommand::Wake { .. }
-            | ScriptCommand::Crash { .. }
-            | ScriptCommand::Restart { .. } => true,
-            ScriptCommand::Dup { first, .. } => matches!(first, DupTarget::Term(_)),
-            _ => false,
-        };
+        let steps = matches!(
+            command,
+            ScriptCommand::Propose { .. }
+                | ScriptCommand::Burst(_)
+                | ScriptCommand::Step(_)
+                | ScriptCommand::Round
+                | ScriptCommand::Deliver(_)
+                | ScriptCommand::Drop(_)
+                | ScriptCommand::Dup(_)
+                | ScriptCommand::Wake { .. }
+                | ScriptCommand::Crash { .. }
+                | ScriptCommand::Restart { .. }
+        );
         if steps || *command == ScriptCommand::Run {
             self.timeline.stopped = None;
         }
         // A pause and a breakpoint are ways to look closer at what the views show.
         let only_stops = matches!(
             command,
-            ScriptCommand::Pause | ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. }
+            ScriptCommand::Pause | ScriptCommand::Break(_) | ScriptCommand::Unbreak(_)
         );
         if !only_stops && !command.is_read_only() {
             self.release_views();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
 use crate::shell::rates::RateChange;
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::{NetworkChange, ScriptCommand};
 
 impl Context {
     pub(crate) fn ahead(&self) -> Ahead {
@@ -98,7 +98,7 @@ impl Context {
             self.set_rate(change);
         } else if let Some(slow) = self.player().next_slow_motion(change) {
             self.feedback.message = None;
-            self.submit(ScriptCommand::Slow { duration: Some(slow) });
+            self.submit(NetworkChange::Slow(slow).into());
         }
     }
 }

@@ -5,10 +5,9 @@ use crate::effect::UiEffect;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::network::{Delivery, HeldBy};
-use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::command::{Inspection, MessageSelector, ScriptCommand};
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::script::stepping::steppable;
-use epaxos_core::script::words::MessageTerm;
 use epaxos_protocol::id::MessageId;
 
 impl Context {
@@ -26,9 +25,7 @@ impl Context {
     /// Delivers a message, or fires a timer.
     pub(crate) fn trigger(&mut self, input: PendingInput) {
         self.submit(match input {
-            PendingInput::Deliver(id) => {
-                ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] }
-            }
+            PendingInput::Deliver(id) => ScriptCommand::Deliver(MessageSelector::Id(id)),
             PendingInput::Wake(replica) => ScriptCommand::Wake { replica },
         });
     }
@@ -112,7 +109,7 @@ impl Context {
         if known || self.requests.preview.pending.is_some() || !replica.up {
             return;
         }
-        let command = ScriptCommand::Preview { next };
+        let command = ScriptCommand::Inspect(Inspection::Preview(next));
         if let Some(replay) = &mut self.timeline.replay {
             let output = replay.session.perform(&mut replay.cluster, &command);
             self.requests.preview.answer = Some((subject, output));

@@ -3,7 +3,7 @@
 use crate::context::addressees::Addressees;
 use crate::context::answers::{ONE_LINE, ResultKind};
 use crate::context::outage::Outage;
-use crate::context::proposals::{Answered, Submission};
+use crate::context::proposals::Answered;
 use crate::context::requests::Pending;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
 use crate::effect::UiEffect;
@@ -16,8 +16,7 @@ use epaxos_core::observe::cluster_event::Effect;
 use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::load::LoadWord;
+use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_protocol::command::{Outcome, text};
 use epaxos_protocol::event::Event;
@@ -32,22 +31,21 @@ impl Context {
         }
         self.submitted.push(command.clone());
         // The help includes the commands of the screen, which the cluster does not know.
-        if let ScriptCommand::Help { command } = &command {
+        if let ScriptCommand::Inspect(Inspection::Help(command)) = &command {
             let result = self.help(command.as_deref().unwrap_or_default());
             return self.notify_error(result);
         }
         self.watching.mark_seen();
         // The changes arrive between commands too, so the monitor derives them from its own view.
-        if let ScriptCommand::Watch { words } = &command {
-            let output = self.watching.perform(words, &self.view, self.selection.target);
+        if let ScriptCommand::Watch(request) = &command {
+            let output = self.watching.perform(request.clone(), &self.view, self.selection.target);
             return self.show_result(command.to_string(), output);
         }
         self.mark_step_start(&command);
-        self.subject.awaits_proposal |= Submission::of(&command).is_some();
-        let ends_live_load =
-            matches!(command, ScriptCommand::Load { rate: Some(LoadWord::Off), .. })
-                && self.view.load.is_none()
-                && self.timeline.live_view(&self.view).load.is_some();
+        self.subject.awaits_proposal |= command.proposes();
+        let ends_live_load = matches!(command, ScriptCommand::Load(None))
+            && self.view.load.is_none()
+            && self.timeline.live_view(&self.view).load.is_some();
         if ends_live_load {
             self.notify("the load of the live cluster is off", Severity::Plain);
         } else if !self.showing().is_live() {
@@ -60,7 +58,7 @@ impl Context {
         match command {
             ScriptCommand::Run => self.end_until(),
             // The command itself removes the breakpoint of `until`.
-            ScriptCommand::Unbreak { .. } => self.jobs.until = None,
+            ScriptCommand::Unbreak(_) => self.jobs.until = None,
             _ => {}
         }
         self.request(command);

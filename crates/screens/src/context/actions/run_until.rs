@@ -6,8 +6,7 @@ use crate::context::run_until::RunUntil;
 use crate::context::{Context, Severity};
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::network::HeldBy;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::words::{BreakpointTerm, StepCount};
+use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_core::timeline::goal::Goal;
 
 impl Context {
@@ -42,22 +41,19 @@ impl Context {
         }
         self.end_until();
         let mut unbreak = None;
-        if goal.is_breakpoint() {
-            let words = goal.to_string();
-            let terms: Vec<_> = words.split(' ').map(str::parse).collect::<Result<_, String>>()?;
-            let is_own =
-                !self.view.conditions.breakpoints.contains(&BreakpointTerm::together(&terms));
-            unbreak = is_own.then(|| ScriptCommand::Unbreak { terms: terms.clone() });
-            self.request(ScriptCommand::Break { terms });
+        if let Some(query) = goal.breakpoint() {
+            let is_own = !self.view.conditions.breakpoints.contains(&query);
+            unbreak = is_own.then(|| ScriptCommand::Unbreak(query.clone()));
+            self.request(ScriptCommand::Break(query));
         }
         self.notify(format!("running until {goal}"), Severity::Plain);
-        self.mark_step_start(&ScriptCommand::Step { count: StepCount::All });
+        self.mark_step_start(&ScriptCommand::Step(StepCount::All));
         let step = self.view.conditions.paused.then_some(self.requests.next);
         if step.is_some() {
             // A breakpoint stops the cluster at the exact entry. Without one, the screen checks
             // after each step.
             let count = if goal.is_breakpoint() { StepCount::All } else { StepCount::Some(1) };
-            self.request(ScriptCommand::Step { count });
+            self.request(ScriptCommand::Step(count));
         }
         self.jobs.until = Some(RunUntil {
             goal,
@@ -127,7 +123,7 @@ impl Context {
         }
         if stepped {
             let step = self.requests.next;
-            self.request(ScriptCommand::Step { count: StepCount::Some(1) });
+            self.request(ScriptCommand::Step(StepCount::Some(1)));
             if let Some(until) = &mut self.jobs.until {
                 until.step = Some(step);
             }

@@ -2,18 +2,16 @@
 
 use crate::context::{Context, Navigation, Severity};
 use crate::shell::glossary;
-use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::why::QuestionSubject;
-use epaxos_core::script::words::StepCount;
+use epaxos_core::script::command::StepCount;
+use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a typed script command, or returns why it is invalid.
     pub(crate) fn execute_typed(&mut self, command: ScriptCommand) -> Result<(), String> {
-        if let ScriptCommand::Why(asked) = &command {
-            let question = asked.question()?;
+        if let ScriptCommand::Inspect(Inspection::Why(question)) = command {
             self.feedback.message = None;
-            if let QuestionSubject::Instance(id) = asked.what
+            if let Some(&id) = question.instances().first()
                 && self.view.best_known(id).is_some()
             {
                 self.selection.select_for_answer(Some(id));
@@ -23,7 +21,7 @@ impl Context {
         }
         self.feedback.message = None;
         match command {
-            ScriptCommand::Step { count: StepCount::Some(count @ 1..) } => self.take_steps(count),
+            ScriptCommand::Step(StepCount::Some(count @ 1..)) => self.take_steps(count),
             command => self.submit(command),
         }
         Ok(())
