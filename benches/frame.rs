@@ -143,7 +143,8 @@ fn updates(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredClust
         monitored.app.update(ScreenEvent::Execute(UiCommand::Show(screen)));
         group.bench_function(screen.name(), |bencher| {
             bencher.iter(|| {
-                let event = ClusterEvent::Conditions(monitored.app.context.view.conditions.clone());
+                let event =
+                    ClusterEvent::Conditions(monitored.app.context.view().conditions.clone());
                 monitored.app.update(ScreenEvent::Reports(vec![Report::Event(black_box(event))]))
             });
         });
@@ -157,7 +158,7 @@ fn main() {
     // instances.
     for (instances, conflict) in [(500, 5), (110_000, 5), (20_000, 100)] {
         let mut monitored = MonitoredCluster::after(instances, conflict);
-        let view = &monitored.app.context.view;
+        let view = monitored.app.context.view();
         eprintln!(
             "{instances} instances: {} steps, {} kept in {} MB, {} lines of the trace",
             view.log.len(),

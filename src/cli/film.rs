@@ -22,7 +22,7 @@ use crate::tui::{TICK, log_pane};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::count::counted;
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::ScriptRequest;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::MonitorSettings;
@@ -69,7 +69,7 @@ impl FilmedMonitor {
         }
         self.app.mode = Mode::Normal;
         self.process_reports(Duration::from_millis(150));
-        while !self.app.context.requests.is_idle() && !self.reports.is_closed() {
+        while !self.app.context.timeline.is_idle() && !self.reports.is_closed() {
             self.process_reports(Duration::from_millis(50));
         }
         Ok(())

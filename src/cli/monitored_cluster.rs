@@ -11,7 +11,7 @@ use crate::bench::{BenchmarkStage, BenchmarkTarget, WATCHED_STAGE};
 use crate::cli::resources;
 use crate::tui::headless::{self, HeadlessReport};
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::ScriptRequest;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
 use epaxos_server::live::remote::AttachOptions;

@@ -51,7 +51,7 @@ pub(super) async fn show(
         printer
             .say([format!("{replicas} replicas. Type a command such as put x 1, help or quit.")])?;
     }
-    printer.say(rule_off(&app.context.view.config))?;
+    printer.say(rule_off(&app.context.view().config))?;
     let monitor = match reader {
         Reader::Person => PlainMonitor::new(app),
         Reader::Pipe => PlainMonitor::for_pipe(app),

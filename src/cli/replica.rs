@@ -307,6 +307,9 @@ fn record(report: &Report, counters: &mut Counters, printer: &mut MessagePrinter
             | ClusterEvent::Reachability { .. }
             | ClusterEvent::ChangedBy { .. },
         )
+        | Report::Submitted { .. }
+        | Report::Refused(_)
+        | Report::Progress { .. }
         | Report::CommandOutput { .. }
         | Report::Answer(_) => {}
     }

@@ -33,11 +33,14 @@ use crate::grade::processes::{Processes, StartCommand};
 use crate::grade::proxies::{Observation, Proxies};
 use crate::grade::rules::Rules;
 use epaxos_core::check::DecisionChecker;
-use epaxos_core::control::cluster::{Cluster, ProposalResult, Proposer, requests};
+use epaxos_core::control::burst::Writes;
+use epaxos_core::control::cluster::WRITES_AT_ONCE;
+use epaxos_core::control::cluster::{Cluster, Proposer};
 use epaxos_core::control::error::ControlError;
 use epaxos_core::control::gate::Gate;
 use epaxos_core::control::load::LoadGenerator;
 use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::control::proposals::{Answer, Proposals};
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use epaxos_core::observe::links::LinkId;
@@ -100,7 +103,8 @@ pub(crate) struct ExternalCluster {
     sleeping: bool,
     proposer: Proposer,
     load: LoadGenerator,
-    answers: Vec<ProposalResult>,
+    answers: Vec<Answer>,
+    proposals: Proposals,
     /// Proposals without an answer, with the replica that received them.
     open: BTreeMap<RequestId, (ReplicaId, Command)>,
     /// The task of the call for each of these proposals.
@@ -206,7 +210,7 @@ impl ExternalCluster {
 
     /// Applies an event to the view, and keeps it for the trace and for a monitor.
     fn publish(&mut self, event: ClusterEvent) {
-        self.reports.push(Report::Event(event.clone()));
+        self.report(Report::Event(event.clone()));
         let lines = self.view.apply(event);
         self.trace.extend(lines.iter().map(ToString::to_string));
     }
@@ -303,21 +307,22 @@ impl Cluster for ExternalCluster {
         Ok(())
     }
 
-    fn propose_all(
-        &mut self,
-        proposals: Vec<(ReplicaId, Operation)>,
-    ) -> Result<Vec<RequestId>, ControlError> {
-        let mut asked = Vec::with_capacity(proposals.len());
-        for (at, operation) in proposals {
-            if self.view.conditions.paused {
-                asked.extend(self.propose(at, vec![operation])?);
-                continue;
-            }
+    fn propose_some(&mut self, writes: &mut Writes) -> Result<(), ControlError> {
+        if self.view.conditions.paused {
+            // Each waits for the reaction of its replica.
+            return writes
+                .next()
+                .map_or(Ok(()), |(at, operation)| self.propose(at, vec![operation]).map(drop));
+        }
+        for (at, operation) in writes.take(WRITES_AT_ONCE) {
             let commands = self.proposer.commands(vec![operation]);
-            asked.extend(requests(&commands));
             self.request(at, commands);
         }
-        Ok(asked)
+        Ok(())
+    }
+
+    fn proposals(&self) -> &Proposals {
+        &self.proposals
     }
 
     fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
@@ -453,7 +458,7 @@ impl Cluster for ExternalCluster {
         Ok(())
     }
 
-    fn take_answers(&mut self) -> Vec<ProposalResult> {
+    fn take_answers(&mut self) -> Vec<Answer> {
         std::mem::take(&mut self.answers)
     }
 }

@@ -85,7 +85,7 @@ pub(crate) async fn watch(
         app.update(event);
         backlog.acknowledge(processed);
     }
-    let (steps, skipped) = (app.context.view.log.len(), skipped.total());
+    let (steps, skipped) = (app.context.view().log.len(), skipped.total());
     HeadlessReport { frames, behind: reports.len(), steps, skipped }
 }
 

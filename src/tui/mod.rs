@@ -57,7 +57,7 @@ use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
 use crate::tui::visit::{Visit, write_hand_in};
 use crate::tui::workers::{WorkerResult, Workers};
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::ScriptRequest;
 use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::Severity;

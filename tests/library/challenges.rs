@@ -153,7 +153,7 @@ fn long_a_cluster_with_a_rule_off_stops_before_an_assertion_fails() {
             for step in 0..120 {
                 let at = ReplicaId::from_index(rng.usize(..size));
                 let ids: Vec<_> = cluster.in_flight().held().map(|own| own.envelope.id).collect();
-                let mut propose = |operation| cluster.propose_all(vec![(at, operation)]).map(drop);
+                let mut propose = |operation| cluster.propose(at, vec![operation]).map(drop);
                 let result = match (rng.choice(ids), rng.usize(..40)) {
                     _ if step < 2 => propose(Operation::put("x", &step.to_string())),
                     (_, 0) => propose(Operation::get("x")),

@@ -9,7 +9,7 @@ use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::{Order, ScriptRequest};
 use epaxos_core::sim::cluster::paced::PacedCluster;
 use epaxos_core::timeline::branch_format::{known, recording};
 use epaxos_core::timeline::opened_run::OpenedRun;
@@ -45,7 +45,11 @@ impl Watched {
     fn play(&mut self, lines: &str, milliseconds: u64) {
         for line in lines.split_terminator(';') {
             let command = ScriptCommand::parse(line).unwrap().unwrap();
-            self.cluster.request(ScriptRequest { id: 0, default_replica: ReplicaId(0), command });
+            self.cluster.request(ScriptRequest {
+                id: 0,
+                default_replica: ReplicaId(0),
+                order: Order::Command(command),
+            });
         }
         self.frame(0);
         (0..milliseconds / 20).for_each(|_| self.frame(20));
@@ -56,6 +60,7 @@ impl Watched {
         for report in self.cluster.advance(Duration::from_millis(milliseconds)) {
             match report {
                 Report::Event(event) => self.record(event),
+                Report::Submitted { .. } | Report::Refused(_) | Report::Progress { .. } => {}
                 Report::Answer(_) => self.answers.push(self.now),
                 Report::CommandOutput { result, .. } => {
                     self.outputs.push((self.now, result.map_or_else(|it| it, |it| it.join(";"))));
@@ -89,9 +94,8 @@ fn a_pause_stops_the_time() {
 #[test]
 fn sleep_and_settle_take_their_time_and_hold_up_later_commands() {
     let watched = Watched::after("sleep 1s;put x 1;settle;get x;settle;answered", 5000);
-    let expected = [(1000, ""), (1000, ""), (2200, "put x 1 = ok"), (2200, "")];
     let outputs: Vec<_> = watched.outputs.iter().map(|(at, text)| (*at, text.as_str())).collect();
-    assert_eq!(outputs, [&expected[..], &[(3400, "get x = 1"), (3400, "")]].concat());
+    assert_eq!(outputs, [1000, 1000, 2200, 2200, 3400, 3400].map(|at| (at, "")));
     assert_eq!(watched.answers, [1800, 3000]);
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::command::{Key, Operation, Payload};
@@ -57,6 +58,7 @@ fn action() -> impl Strategy<Value = Action> {
 fn play(config: ClusterConfig, actions: Vec<Action>) -> SimulatedCluster {
     let replicas = config.replicas();
     let mut cluster = SimulatedCluster::new(config);
+    cluster.record_events();
     for action in actions {
         perform(&mut cluster, replicas, action);
         cluster.check_invariants();
@@ -230,7 +232,10 @@ proptest! {
         });
         let requests: usize = requests.sum();
         // If a replica crashes, its clients receive an error as their answer.
-        prop_assert_eq!(cluster.take_answers().len(), requests, "each request has one answer");
+        let reports = cluster.take_reports();
+        let answers = reports.iter().filter(|report| matches!(report, Report::Answer(_)));
+        prop_assert_eq!(answers.count(), requests, "each request has one answer");
+        prop_assert_eq!(cluster.proposals().open().len(), 0);
     }
 }
 

@@ -241,7 +241,7 @@ impl App {
     /// Collects the names that complete a word at the prompt.
     pub(crate) fn known_names(&self) -> KnownNames {
         let cx = &self.context;
-        KnownNames { withheld: cx.front_end().withheld(), ..KnownNames::of(&cx.view) }
+        KnownNames { withheld: cx.front_end().withheld(), ..KnownNames::of(cx.view()) }
     }
 
     /// Whether the focused pane stands out, and its selection makes offers. A click does that without
@@ -378,7 +378,7 @@ impl App {
             return true;
         }
         let delivers = cx.selection.focused.previews && cx.selection.input.is_some()
-            || cx.selection.flight(&cx.view).is_some();
+            || cx.selection.flight(cx.view()).is_some();
         if cx.is_read_only()
             && (command.changes_cluster() || command == UiCommand::Open && delivers)
         {

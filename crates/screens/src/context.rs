@@ -35,12 +35,12 @@ mod feedback;
 pub(crate) mod following;
 pub(crate) mod key_route;
 pub(crate) mod lesson_step;
+pub(crate) mod observed;
 mod offers;
 mod outage;
 mod picture_clock;
 pub(crate) mod player;
 mod progress;
-pub(crate) mod proposals;
 pub(crate) mod reach;
 mod replay;
 mod settings;
@@ -71,7 +71,7 @@ use crate::context::picture_clock::PictureClock;
 use crate::context::playback::Playback;
 use crate::context::player::Ahead;
 use crate::context::questions::QuestionSelection;
-use crate::context::requests::PendingCommands;
+use crate::context::requests::{Consent, PendingCommands};
 use crate::context::selection::Selection;
 use crate::context::showing::Showing;
 use crate::context::subject::Subject;
@@ -99,10 +99,6 @@ pub use crate::context::settings::{LessonProgress, MonitorSettings, ShownCluster
 
 /// The shared state.
 pub struct Context {
-    /// The displayed cluster: the live one, or a replay.
-    pub view: View,
-    /// The checks of the displayed run.
-    pub checks: Checks,
     /// The run, its branches, and the displayed position.
     pub timeline: Timeline,
     /// The selection that several panes show.
@@ -113,8 +109,6 @@ pub struct Context {
     pub settings: MonitorSettings,
     /// Messages to the user, and actions outside the panes.
     pub feedback: Feedback,
-    /// The commands on their way to the live cluster.
-    pub requests: PendingCommands,
     /// Background work on the run.
     pub jobs: Jobs,
     /// The automatic playback.
@@ -141,6 +135,7 @@ pub struct Context {
     pub(crate) failed_test: Option<FailedTest>,
     /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
     pub(crate) way_back: Option<WayBack>,
+    consent: Consent,
     /// The results of the latest commands.
     pub(crate) answers: Answers,
     /// The watch of a prefix.
@@ -161,14 +156,11 @@ impl Context {
     /// Creates the state for a cluster without events.
     pub(crate) fn new(config: ClusterConfig, settings: MonitorSettings) -> Self {
         Self {
-            checks: Checks::new(&config),
-            timeline: Timeline::new(config.clone()),
-            view: View::new(config),
+            timeline: Timeline::new(config),
             selection: Selection::default(),
             questions: QuestionSelection::default(),
             settings,
             feedback: Feedback::default(),
-            requests: PendingCommands::default(),
             jobs: Jobs::default(),
             playback: Playback::default(),
             digests: StoreDigests::default(),
@@ -183,6 +175,7 @@ impl Context {
             challenge: None,
             failed_test: None,
             way_back: None,
+            consent: Consent::default(),
             answers: Answers::default(),
             watching: Watching::default(),
             subject: Subject::default(),
@@ -191,6 +184,26 @@ impl Context {
             shapes: DrawnShapes::default(),
             submitted: Vec::new(),
         }
+    }
+
+    /// Returns the displayed cluster: the live one, or a replay.
+    pub fn view(&self) -> &View {
+        self.timeline.view()
+    }
+
+    /// Like [`Self::view`], for a test of a state that no short run reaches.
+    pub fn view_mut(&mut self) -> &mut View {
+        &mut self.timeline.shown_mut().view
+    }
+
+    /// Returns the checks of the displayed cluster.
+    pub fn checks(&self) -> &Checks {
+        &self.timeline.shown().checks
+    }
+
+    /// Returns the commands on their way to the displayed cluster.
+    pub fn requests(&self) -> &PendingCommands {
+        &self.timeline.shown().requests
     }
 
     pub(crate) fn front_end(&self) -> FrontEnd {
@@ -208,7 +221,7 @@ impl Context {
             Some(_) => Showing::Solution,
             None if self.timeline.is_in_lesson() => Showing::Lesson(self.timeline.quiz),
             None if replay.branch != BranchId::MAIN => Showing::Branch,
-            None if replay.live.is_some() => Showing::Past,
+            None if self.timeline.is_live() => Showing::Past,
             None if self.settings.has_lessons && self.timeline.branch().is_empty() => {
                 Showing::Lessons
             }
@@ -219,7 +232,7 @@ impl Context {
     /// Returns what the displayed cluster waits for.
     pub(crate) fn waits(&self) -> Waits<'_> {
         Waits {
-            view: &self.view,
+            view: self.view(),
             timers: &self.timers,
             is_own: !self.showing().is_live() || !self.is_elsewhere(),
             // In a lesson or a challenge, a countdown would give the answer away.
@@ -230,7 +243,7 @@ impl Context {
 
     /// Returns a number that changes with everything visible.
     pub fn version(&self) -> (u64, u64) {
-        (self.feedback.revision, self.view.version)
+        (self.feedback.revision, self.view().version)
     }
 
     /// Returns the colour theme.
@@ -245,7 +258,7 @@ impl Context {
 
     /// Returns the number of replicas, with joining and removed ones.
     pub(crate) fn replicas(&self) -> usize {
-        self.view.replicas.len()
+        self.view().replicas.len()
     }
 
     /// Returns the replica with the highest ID. Another position of the run may have fewer replicas.
@@ -265,16 +278,16 @@ impl Context {
 
     /// Whether the live cluster runs in other processes.
     pub(crate) fn is_elsewhere(&self) -> bool {
-        self.settings.cluster != ShownCluster::Own || self.view.config.external
+        self.settings.cluster != ShownCluster::Own || self.view().config.external
     }
 
     /// Whether the screen lists the messages that wait for the user. The list would replace a paused story.
     pub(crate) fn is_holding(&self) -> bool {
-        let flights = &self.view.in_flight;
+        let flights = &self.view().in_flight;
         if self.is_frozen() && self.running_story().is_some() {
             return flights.held().any(|flight| flight.held == Some(HeldBy::Rule));
         }
-        self.view.conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
+        self.view().conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
     }
 
     /// Shows a message above the prompt. It replaces the previous one.
@@ -340,13 +353,17 @@ impl Context {
     pub(crate) fn sync(&mut self) {
         self.sync_challenge();
         self.timeline.sync_film();
-        self.held.sync(&self.view);
-        self.watching.sync(&self.view, self.timeline.switches);
-        self.selection.sync(&self.view);
+        self.held.sync(self.timeline.view());
+        self.watching.sync(self.timeline.view(), self.timeline.switches);
+        self.selection.sync(self.timeline.view());
         self.sync_clocks();
         self.sync_subject();
         self.report_fates();
-        self.neighbourhood.follow(&self.view, self.selection.instance, self.selection.observer);
+        self.neighbourhood.follow(
+            self.timeline.view(),
+            self.selection.instance,
+            self.selection.observer,
+        );
     }
 }
 

@@ -5,7 +5,7 @@
 use crate::shell::exporting::Export;
 use crate::shell::saving::Save;
 use crate::wins::Wins;
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::ScriptRequest;
 
 /// An action outside the screen.
 #[derive(Clone, Debug, PartialEq, Eq)]

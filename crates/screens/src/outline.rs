@@ -133,7 +133,7 @@ fn narration_of(app: &App) -> Vec<Block> {
     let is_told = cx.settings.presenting || app.screens.shows_challenge(cx);
     match () {
         () if !is_told && app.screens.shown != Screen::Overview => Vec::new(),
-        () if cx.view.log.is_empty() && cx.showing() == Showing::Live => {
+        () if cx.view().log.is_empty() && cx.showing() == Showing::Live => {
             vec![welcome::block(cx)]
         }
         () => narration::blocks(cx),

@@ -5,12 +5,13 @@ mod course;
 mod turn;
 mod views;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::mem;
 use std::time::Duration;
 
 use crate::app::App;
 use crate::command::UiCommand;
+use crate::context::observed::Origin;
 use crate::context::{Context, LessonProgress, Severity};
 use crate::effect::UiEffect;
 use crate::overlay::Overlay;
@@ -23,7 +24,7 @@ use crate::wins::Wins;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::command::{Inspection, ScriptCommand};
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::branch_format::token;
 
 /// A monitor without a screen. Its front end passes lines and reports, and then takes the lines to print and
@@ -40,8 +41,6 @@ pub struct PlainMonitor {
     /// The number of lines so far.
     line: usize,
     effects: Vec<UiEffect>,
-    /// The printed answers, which `settle` would repeat.
-    told_answers: BTreeSet<String>,
     /// Whether the monitor has opened with a lesson, and ends with its score.
     is_for_lesson: bool,
     /// The wins at the start, or when they were last printed.
@@ -85,12 +84,11 @@ impl PlainMonitor {
             course: Course::default(),
             turn: Turn::default(),
             stage: Stage::Reading,
-            said: if is_recording { steps(&cx.view, 0) } else { Vec::new() },
+            said: if is_recording { steps(cx.view(), 0) } else { Vec::new() },
             complaints: Vec::new(),
             errors: 0,
             line: 0,
             effects: Vec::new(),
-            told_answers: BTreeSet::new(),
             untouched_progress: Some(cx.settings.lessons.clone()),
             is_for_lesson: app.screens.lesson().is_some(),
             told_wins: app.wins().clone(),
@@ -126,14 +124,13 @@ impl PlainMonitor {
     }
 
     /// Processes a report of the live cluster.
-    pub fn report(&mut self, mut report: Report) {
-        match &mut report {
+    pub fn report(&mut self, report: Report) {
+        match &report {
             Report::Answer(_) if !self.turn.is_over() => self.turn.restart(),
             Report::CommandOutput { result: Ok(lines), .. } if !lines.is_empty() => {
-                self.tell_answers();
-                lines.retain(|line| !self.told_answers.contains(line));
+                self.tell_answers()
             }
-            Report::Event(_) | Report::Answer(_) | Report::CommandOutput { .. } => {}
+            _ => {}
         }
         self.tell_report(report);
         self.check_turn();
@@ -170,7 +167,7 @@ impl PlainMonitor {
 
     /// Whether the cluster is still executing the last line.
     fn is_busy(&self) -> bool {
-        !self.app.context.requests.is_idle()
+        !self.app.context.timeline.is_idle()
     }
 
     /// Whether the effects of the last line are told, as far as the next line or the end must wait for them.
@@ -218,16 +215,16 @@ impl PlainMonitor {
             return cluster.on_reports(vec![report]);
         }
         let cx = &mut self.app.context;
-        let first = cx.view.log.len();
-        let was_paused = cx.view.conditions.paused;
+        let first = cx.view().log.len();
+        let was_paused = cx.view().conditions.paused;
         if let Report::Event(event) = &report
             && cx.showing().is_live()
         {
-            self.said.extend(describe(event, &cx.view));
+            self.said.extend(describe(event, cx.view()));
         }
         cx.on_reports(vec![report]);
-        self.said.extend(steps(&cx.view, first));
-        if cx.view.conditions.paused != was_paused {
+        self.said.extend(steps(cx.view(), first));
+        if cx.view().conditions.paused != was_paused {
             self.said.push(if was_paused { "Running." } else { "Paused." }.to_owned());
         }
         self.tell_feedback();
@@ -247,8 +244,7 @@ impl PlainMonitor {
             return;
         }
         let wait = self.wait();
-        let cx = self.app.home_mut();
-        self.turn.check(&mut cx.requests.proposals, cx.timeline.live_view(&cx.view), wait);
+        self.turn.check(self.app.home_mut().timeline.live_or_shown(), wait);
         if self.turn.is_over() {
             self.tell_answers();
             if let Stage::Ending(_) = self.stage {
@@ -258,13 +254,11 @@ impl PlainMonitor {
     }
 
     fn tell_answers(&mut self) {
-        for answered in self.app.home_mut().take_answers() {
-            if let Ok(outcome) = &answered.answer.result {
-                let line = format!("{} = {outcome}", answered.name());
-                self.told_answers.insert(line.clone());
-                self.said.push(line);
+        for answer in mem::take(&mut self.app.home_mut().answers.untold) {
+            if let Ok(outcome) = &answer.result {
+                self.said.push(format!("{} = {outcome}", answer.proposal.operation));
             } else {
-                self.app.home_mut().show_answer(&answered, false);
+                self.app.home_mut().show_answer(&answer, Origin::Live);
                 self.tell_feedback();
             }
         }
@@ -272,8 +266,7 @@ impl PlainMonitor {
 
     /// Describes the proposals without an answer.
     fn open_proposals(&self) -> Option<String> {
-        let cx = self.app.home()?;
-        describe_open(&cx.requests.proposals, cx.timeline.live_view(&cx.view))
+        describe_open(self.app.home()?.timeline.live.as_ref()?)
     }
 
     fn end_input(&mut self) {
@@ -303,7 +296,7 @@ impl PlainMonitor {
         self.stage = Stage::Ended;
         if let Some(open) = self.open_proposals() {
             let sentence = format!("no answer to {open}");
-            let is_paused = |cx: &Context| cx.timeline.live_view(&cx.view).conditions.paused;
+            let is_paused = |cx: &Context| cx.timeline.live_or_shown().view.conditions.paused;
             if self.is_pipe() && !self.app.home().is_some_and(is_paused) {
                 self.fail(&sentence);
             } else {
@@ -352,20 +345,14 @@ impl PlainMonitor {
         if !cx.front_end().offers(line.row) {
             return Err(self.needs_screen());
         }
-        let first = cx.view.log.len();
+        let first = cx.view().log.len();
         let takes_steps = line.script().is_some()
             || line.key().is_some_and(UiCommand::changes_cluster)
             || matches!(line.action, Action::NextOr(_)) && !cx.settings.has_lessons;
         match (line.script().cloned(), line.key(), &line.action) {
             // A screen has a window for the answer, and a row for the changes. The cluster prints both.
             (Some(watch @ ScriptCommand::Watch(_)), ..) if cx.showing().is_live() => {
-                cx.request(watch);
-            }
-            // The cluster counts a proposal as open until `settle` has printed its answer.
-            (Some(ScriptCommand::Inspect(Inspection::Answered)), ..) if cx.showing().is_live() => {
-                if let Some(open) = self.open_proposals() {
-                    return Err(format!("no answer to {open}"));
-                }
+                cx.request_live(watch);
             }
             (Some(command), ..) => cx.submit(command),
             (_, Some(UiCommand::Quit), _) => self.quit(self.wait()),
@@ -386,7 +373,7 @@ impl PlainMonitor {
             self.app.context.continue_job();
         }
         if takes_steps {
-            self.said.extend(steps(&self.app.context.view, first));
+            self.said.extend(steps(self.app.context.view(), first));
         }
         Ok(())
     }
@@ -412,7 +399,7 @@ impl PlainMonitor {
         for effect in mem::take(&mut cx.feedback.effects) {
             match effect {
                 UiEffect::Request(request) => {
-                    self.turn.begin(&request.command, &mut self.app.home_mut().requests.proposals);
+                    self.turn.begin(&request.order);
                     self.effects.push(UiEffect::Request(request));
                 }
                 UiEffect::CopyToken => {

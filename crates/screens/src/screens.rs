@@ -146,7 +146,7 @@ impl Screens {
     /// Returns the layout for a message of this many rows.
     pub(crate) fn layout_with_message(&self, area: Rect, message: u16, cx: &Context) -> Layout {
         let lesson = &self.panes.lesson;
-        let is_recovered = |id| joined_ballots(&cx.view, id).iter().any(Option::is_some);
+        let is_recovered = |id| joined_ballots(cx.view(), id).iter().any(Option::is_some);
         let height = &|width| lesson.height_needed(width, cx);
         let needs = LessonNeeds {
             panes: lesson.side_panes(cx),
@@ -165,7 +165,7 @@ impl Screens {
             is_replay: !cx.showing().is_live(),
             zoomed: self.zoomed,
             replicas: u16::try_from(cx.replicas()).unwrap_or(u16::MAX),
-            has_sites: cx.view.conditions.topology.is_some(),
+            has_sites: cx.view().conditions.topology.is_some(),
             presenting: cx.settings.presenting,
             narration_rows: 0,
             message_rows: message,
@@ -199,7 +199,7 @@ impl Screens {
     /// Returns the visible part of the space-time diagram, or the last steps if it is not visible.
     pub(crate) fn diagram(&self, cx: &Context) -> DiagramPart {
         match self.layout(cx).place(PaneId::SpaceTime, PaneId::SpaceTime) {
-            place if place.area.is_empty() => DiagramPart::last_steps(&cx.view),
+            place if place.area.is_empty() => DiagramPart::last_steps(cx.view()),
             place => self.panes.space_time.visible_part(place, cx),
         }
     }

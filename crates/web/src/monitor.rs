@@ -185,7 +185,7 @@ impl Monitor {
     fn replace(&mut self, number: u32, run: Run) {
         self.own.app.leave_lessons();
         if self.search.take().is_some() {
-            self.own.app.context.cancel().ok();
+            self.own.app.context.cancel_search();
         }
         let before = std::mem::replace(&mut self.own, run);
         if self.replaced.len() == REPLACED_MAX {

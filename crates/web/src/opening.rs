@@ -16,8 +16,8 @@ pub(crate) fn start_demo(monitor: &mut Monitor) {
     monitor.show_run();
     let app = monitor.app();
     let cx = &app.context;
-    let is_empty = cx.timeline.replay.is_none() && cx.view.log.is_empty() && !app.has_work();
-    if is_empty && cx.view.conditions == first_conditions() {
+    let is_empty = cx.timeline.replay.is_none() && cx.view().log.is_empty() && !app.has_work();
+    if is_empty && cx.view().conditions == first_conditions() {
         monitor.play();
         monitor.call(|app| app.context.start_demo());
     } else {

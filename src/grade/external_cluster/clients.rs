@@ -4,7 +4,8 @@ use crate::grade::calls::Origin;
 use crate::grade::external_cluster::{ExternalCluster, InboxItem};
 use crate::grade::finding::Finding;
 use crate::grade::rules::Scope;
-use epaxos_core::control::cluster::{ProposalResult, requests};
+use epaxos_core::control::cluster::requests;
+use epaxos_core::control::request::ProposalResult;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId, shown};
@@ -21,6 +22,9 @@ impl ExternalCluster {
 
     /// Sends proposals. Their answers arrive in the inbox.
     pub(super) fn send_proposals(&mut self, at: ReplicaId, commands: &[Command]) {
+        if let Some(report) = self.load.submission(at, commands) {
+            self.report(report);
+        }
         for command in commands {
             self.calls.record_request(command);
             self.inferred.record_request(&command.operation);
@@ -94,10 +98,14 @@ impl ExternalCluster {
             Err(_) => {}
         }
         if !self.load.take_answer(request, &result) {
-            let answer = ProposalResult { request: request.clone(), result };
-            self.reports.push(Report::Answer(answer.clone()));
-            self.answers.push(answer);
+            self.report(Report::Answer(ProposalResult { request: request.clone(), result }));
         }
+    }
+
+    /// Keeps a report for a monitor, and applies it to the proposals.
+    pub(super) fn report(&mut self, report: Report) {
+        self.answers.extend(self.proposals.apply(&report));
+        self.reports.push(report);
     }
 
     /// Checks an answer, and returns its outcome.

@@ -1,6 +1,7 @@
 //! Runs external replicas for a monitor. Requests arrive and reports leave through channels.
 
-use std::io;
+use std::time::Instant;
+use std::{io, mem};
 
 use tokio::sync::mpsc::error::TryRecvError;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
@@ -9,7 +10,8 @@ use tracing::warn;
 use crate::grade::external_cluster::ExternalCluster;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
-use epaxos_core::script::session::{ScriptRequest, Session, pause_at_breakpoint};
+use epaxos_core::script::service::{Clock, Order, ScriptRequest, Service};
+use epaxos_core::script::session::pause_at_breakpoint;
 use epaxos_server::live::cluster::{ClusterHandle, ShutdownReport};
 
 impl ExternalCluster {
@@ -40,34 +42,36 @@ impl ExternalCluster {
         mut requests: UnboundedReceiver<ScriptRequest>,
         reports: &UnboundedSender<Report>,
     ) -> ShutdownReport {
-        let mut session = Session::default();
+        let mut service = Service::default();
+        let mut worked = Instant::now();
         while !reports.is_closed() {
             match requests.try_recv() {
-                Ok(ScriptRequest { id, default_replica, command }) => {
-                    session.at = default_replica;
-                    let result = if self.connections.is_empty() && !command.is_read_only() {
-                        Err(ENDED.to_owned())
-                    } else {
-                        session.perform(&mut self, &command)
-                    };
-                    self.reports.push(Report::CommandOutput { request: id, result });
+                Ok(request) if self.connections.is_empty() && changes_cluster(&request.order) => {
+                    let result = Err(ENDED.to_owned());
+                    self.reports.push(Report::CommandOutput { request: request.id, result });
                 }
+                Ok(request) => service.receive(request),
                 Err(TryRecvError::Empty) => {
-                    if let Err(error) = self.run_freely() {
+                    if let Err(error) = self.run_freely(&service) {
                         warn!("{error}");
                     }
                 }
                 Err(TryRecvError::Disconnected) => break,
             }
+            let before = mem::replace(&mut worked, Instant::now());
+            let own = service.work(&mut self, Clock::Passed(worked - before));
+            self.reports.extend(own);
             self.send_reports(reports);
         }
         ShutdownReport { view: self.view, unread: 0 }
     }
 
     /// Passes messages for a moment. A process that has ended by itself counts as a crash.
-    fn run_freely(&mut self) -> Result<(), String> {
+    fn run_freely(&mut self, service: &Service) -> Result<(), String> {
         let last_hit = self.view.breakpoint_hit.clone();
-        self.submit_load();
+        if !service.holds_load() {
+            self.submit_load();
+        }
         self.poll();
         if let Some(processes) = self.started.as_mut().map(|it| &mut it.processes)
             && let Some(replica) = processes.exited()
@@ -80,6 +84,14 @@ impl ExternalCluster {
             self.crash(replica)?;
         }
         pause_at_breakpoint(self, last_hit.as_ref()).map(|_| ())
+    }
+}
+
+fn changes_cluster(order: &Order) -> bool {
+    match order {
+        Order::Command(command) => !command.is_read_only(),
+        Order::Step { .. } => true,
+        Order::Cancel => false,
     }
 }
 

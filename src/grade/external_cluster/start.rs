@@ -19,6 +19,7 @@ use epaxos_core::check::DecisionChecker;
 use epaxos_core::control::cluster::Proposer;
 use epaxos_core::control::gate::Gate;
 use epaxos_core::control::load::LoadGenerator;
+use epaxos_core::control::proposals::Proposals;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
@@ -162,6 +163,7 @@ impl ExternalCluster {
             proposer: Proposer::default(),
             load: LoadGenerator::default(),
             answers: Vec::new(),
+            proposals: Proposals::default(),
             open: BTreeMap::new(),
             clients: BTreeMap::new(),
             first_refusal: None,

@@ -12,7 +12,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::file::Script;
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::ScriptRequest;
 use epaxos_screens::app::App;
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::effect::UiEffect;

@@ -14,7 +14,8 @@ use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::ReplayStep;
 use crate::observe::view::View;
 use crate::script::command::ScriptCommand;
-use crate::script::session::{self, Session};
+use crate::script::inspection;
+use crate::script::session::Session;
 use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
@@ -271,7 +272,7 @@ impl Attempt {
             });
             return sentences.collect::<Vec<_>>().join(" ");
         }
-        match self.challenge.why.as_ref().map(|question| session::why(view, question)) {
+        match self.challenge.why.as_ref().map(|question| inspection::why(view, question)) {
             Some(Ok(lines)) => lines.join(" "),
             _ => view.log.iter().next_back().map(|last| sentence(view, last)).unwrap_or_default(),
         }

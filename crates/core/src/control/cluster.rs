@@ -3,15 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::control::burst::Writes;
 use crate::control::error::ControlError;
 use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
+use crate::control::proposals::{Answer, Proposals};
 use crate::observe::cluster_event::Step;
 use crate::observe::in_flight::{Flight, InFlight};
 use crate::observe::load::LoadSettings;
 use crate::observe::network::NetworkConditions;
 use crate::observe::view::View;
-use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
+use epaxos_protocol::command::{Client, Command, Operation, RequestId};
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::feasibility::MemberReport;
 use epaxos_protocol::id::{MessageId, ReplicaId};
@@ -62,18 +64,15 @@ pub trait Cluster {
         Ok(requests)
     }
 
-    /// Proposes many operations, one instance each. On a live cluster, hundreds are in flight
-    /// at the same time.
-    fn propose_all(
-        &mut self,
-        proposals: Vec<(ReplicaId, Operation)>,
-    ) -> Result<Vec<RequestId>, ControlError> {
-        let mut requests = Vec::with_capacity(proposals.len());
-        for (at, operation) in proposals {
-            requests.extend(self.propose(at, vec![operation])?);
-        }
-        Ok(requests)
+    /// Proposes the next writes of a burst, one instance each: as many as take a moment. On a live cluster, hundreds
+    /// are in flight at the same time.
+    fn propose_some(&mut self, writes: &mut Writes) -> Result<(), ControlError> {
+        let mut some = writes.take(WRITES_AT_ONCE);
+        some.try_for_each(|(at, operation)| self.propose(at, vec![operation]).map(|_requests| ()))
     }
+
+    /// Returns the record of the open proposals.
+    fn proposals(&self) -> &Proposals;
 
     /// Starts a load in place of the present one, or stops it. The cluster proposes its commands during
     /// [`Cluster::sleep`] and while it waits for a monitor, so that every other call comes to an end.
@@ -171,12 +170,21 @@ pub trait Cluster {
     /// all executable instances are executed.
     fn settle(&mut self) -> Result<(), ControlError>;
 
+    /// Whether a cluster that runs by itself has yet to [settle](Cluster::settle). Fails if a user who has `waited`
+    /// this long should give up.
+    fn is_settling(&self, _waited: Duration) -> Result<bool, ControlError> {
+        Ok(false)
+    }
+
     /// Lets time pass, with messages and timers.
     fn sleep(&mut self, duration: Duration) -> Result<(), ControlError>;
 
     /// Returns the answers since the last call, in order of arrival, except those of the load.
-    fn take_answers(&mut self) -> Vec<ProposalResult>;
+    fn take_answers(&mut self) -> Vec<Answer>;
 }
+
+/// The writes of a burst between which a cluster without a clock does nothing else.
+pub const WRITES_AT_ONCE: usize = 100;
 
 /// An operation to propose, with an optional request name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -259,12 +267,3 @@ pub fn requests(commands: &[Command]) -> Vec<RequestId> {
 
 /// The default client name of scripts.
 const PROPOSER: &str = "script";
-
-/// The result of a proposal.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ProposalResult {
-    /// The request.
-    pub request: RequestId,
-    /// The outcome, or the reason why the client has no answer.
-    pub result: Result<Outcome, String>,
-}

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::control::request::Report;
 use crate::observe::load::LoadSettings;
 use crate::observe::view::View;
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
@@ -159,6 +160,14 @@ impl LoadGenerator {
             self.progress.last_error = Some(error.clone());
         }
         is_own
+    }
+
+    /// Returns the report that commands go to a replica, if a user waits for them.
+    pub fn submission(&self, at: ReplicaId, commands: &[Command]) -> Option<Report> {
+        let is_of_user =
+            |command: &&Command| !self.open.contains_key(&command.request) && !command.is_sweep();
+        let commands: Vec<_> = commands.iter().filter(is_of_user).cloned().collect();
+        (!commands.is_empty()).then_some(Report::Submitted { at, commands })
     }
 
     /// Records the commands of a replayed step, which may come from the load of the original run.

@@ -8,13 +8,15 @@
 //!   [`node_gate`] puts such a gate in front of a node.
 //! * [`stepwise`] orders messages and timers in clusters that advance only on command. [`free_run`]
 //!   lets such a cluster continue by itself.
-//! * [`load`] generates the commands that a cluster proposes by itself.
+//! * [`load`] generates the commands that a cluster proposes by itself, and [`burst`] those of a burst.
+//! * [`proposals`] is the record of the user's open proposals.
 //! * [`request`] contains the messages between a screen and a cluster, and [`backlog`] measures the
 //!   delay of the screen.
 //!
 //! This module has no clock and no I/O; the cluster provides both.
 
 pub mod backlog;
+pub mod burst;
 pub mod cluster;
 pub mod delays;
 pub mod error;
@@ -24,5 +26,6 @@ pub mod load;
 pub(crate) mod members;
 pub mod node_gate;
 pub mod pending_input;
+pub mod proposals;
 pub mod request;
 pub mod stepwise;

@@ -15,6 +15,7 @@ use crate::observe::slow_motion::SlowMotion;
 use crate::observe::topology::Topology;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
+pub use crate::control::burst::Burst;
 pub use crate::control::members::MemberChange;
 
 /// A command of the script language. It prints as a line that parses to it.
@@ -77,20 +78,6 @@ pub enum ScriptCommand {
     Settle,
     Sleep(Duration),
     Inspect(Inspection),
-}
-
-/// Many writes at once.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Burst {
-    /// The number of writes.
-    pub count: u32,
-    pub(super) keys: u32,
-    /// The percentage of the writes that use one shared key.
-    pub(super) conflict: u32,
-}
-
-impl Burst {
-    pub(super) const USUAL_KEYS: u32 = 10;
 }
 
 /// The number of messages to deliver with `step`.

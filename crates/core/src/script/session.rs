@@ -3,45 +3,34 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::control::burst::Writes;
 use crate::control::cluster::{Cluster, ProposedOperation};
 use crate::control::error::ControlError;
-use crate::control::pending_input::PendingInput;
-use crate::control::request::{Request, ScriptResult};
-use crate::explain::question::Question;
-use crate::explain::{explain, is_known, sentence, waits_for};
-use crate::observe::cluster_event::{Effect, StepInput};
+use crate::control::load::LoadGenerator;
+use crate::control::proposals::{Answer, Proposal, Stage};
+use crate::control::request::ScriptResult;
+use crate::observe::cluster_event::Effect;
 use crate::observe::filter::Filter;
-use crate::observe::log::Log;
 use crate::observe::network::NetworkConditions;
 use crate::observe::query::Query;
-use crate::observe::trace::TraceLine;
 use crate::observe::view::{BreakpointHit, View};
-use crate::script::burst;
 use crate::script::command::WatchRequest;
-use crate::script::command::{Burst, Inspection, MessageSelector, NetworkChange, ScriptCommand};
+use crate::script::command::{Burst, MessageSelector, NetworkChange, ScriptCommand};
 use crate::script::faults::{self, check_rule_count};
-use crate::script::load;
+use crate::script::inspection::{inspect, open_proposals};
 use crate::script::members;
 use crate::script::stepping;
-use crate::script::topology;
-use crate::script::typed::unknown_command;
 use crate::script::watch::Watch;
-use epaxos_protocol::command::{self as epaxos, Operation, Outcome, RequestId, text};
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::command::{self as epaxos, Operation, Outcome, RequestId};
+use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
-
-/// A script command that a user interface sends to a cluster.
-pub type ScriptRequest = Request<ScriptCommand>;
 
 /// The state of a user or script between commands.
 #[derive(Debug, Default)]
 pub struct Session {
     /// The current replica, which receives proposals without `@R`.
     pub at: ReplicaId,
-    /// The proposals without an answer.
-    open: BTreeMap<RequestId, Operation>,
     /// The proposals that have ended without a known outcome.
     failed: BTreeMap<RequestId, Operation>,
     /// The number of writes in all bursts so far. It is the next value, so all values differ.
@@ -64,26 +53,52 @@ const ANSWER_POLL: Duration = Duration::from_millis(20);
 impl Session {
     /// Executes a command. If an event matches a breakpoint in the meantime, pauses the cluster.
     pub fn perform(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
+        let last_hit = self.begin(cluster, command)?;
+        let output = self.execute(cluster, command)?;
+        self.conclude(cluster, last_hit.as_ref(), output)
+    }
+
+    /// Checks a command, and arms the breakpoints for it. Returns the last match before it.
+    pub(super) fn begin(
+        &self,
+        cluster: &mut impl Cluster,
+        command: &ScriptCommand,
+    ) -> Result<Option<BreakpointHit>, String> {
         let named = command.replicas(self.at);
         named.into_iter().try_for_each(|replica| cluster.view().check_replica(replica))?;
         // Read-only commands do not continue the run, so the last match stays current.
         if !command.is_read_only() && !cluster.view().conditions.breakpoints.is_empty() {
             cluster.arm_breakpoints();
         }
-        let broke = cluster.view().breakpoint_hit.clone();
-        let mut output = self.execute(cluster, command)?;
-        output.splice(0..0, self.watch.iter_mut().flat_map(|watch| watch.changes(cluster.view())));
-        output.extend(pause_at_breakpoint(cluster, broke.as_ref())?);
-        Ok(output)
+        Ok(cluster.view().breakpoint_hit.clone())
     }
 
-    fn execute(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
+    /// Adds to the output of a command what the watch and the breakpoints have found since its beginning.
+    pub(super) fn conclude(
+        &mut self,
+        cluster: &mut impl Cluster,
+        last_hit: Option<&BreakpointHit>,
+        output: Vec<String>,
+    ) -> ScriptResult {
+        let changes = self.watch.as_mut().map(|watch| watch.changes(cluster.view()));
+        Ok([changes.unwrap_or_default(), output, pause_at_breakpoint(cluster, last_hit)?].concat())
+    }
+
+    pub(super) fn execute(
+        &mut self,
+        cluster: &mut impl Cluster,
+        command: &ScriptCommand,
+    ) -> ScriptResult {
         match command {
             ScriptCommand::Propose { at, operations } => {
-                self.propose(cluster, at.unwrap_or(self.at), operations.clone())
+                propose(cluster, at.unwrap_or(self.at), operations.clone())
             }
             ScriptCommand::Watch(request) => self.watch(cluster.view(), request),
-            ScriptCommand::Burst(burst) => self.burst(cluster, *burst),
+            ScriptCommand::Burst(burst) => {
+                let mut writes = self.writes(cluster, *burst);
+                while !propose_some(cluster, &mut writes)? {}
+                Ok(vec![])
+            }
             ScriptCommand::Load(load) => no_output(cluster.set_load(*load)),
             ScriptCommand::Pause => Self::set_paused(cluster, true),
             ScriptCommand::Run => Self::set_paused(cluster, false),
@@ -114,42 +129,8 @@ impl Session {
                 Ok(self.answers(cluster))
             }
             ScriptCommand::Sleep(duration) => no_output(cluster.sleep(*duration)),
-            ScriptCommand::Inspect(asked) => self.inspect(cluster, asked),
+            ScriptCommand::Inspect(asked) => inspect(cluster, asked),
         }
-    }
-
-    fn inspect(&self, cluster: &mut impl Cluster, asked: &Inspection) -> ScriptResult {
-        let view = cluster.view();
-        match asked {
-            Inspection::Status(instance) => Ok(status(view, *instance)),
-            Inspection::Order => Ok(order(view)),
-            Inspection::Why(question) => why(view, question),
-            Inspection::Preview(next) => preview(cluster, *next),
-            Inspection::Answered => self.open_proposals(view).next().map_or(Ok(vec![]), Err),
-            Inspection::Load => Ok(vec![load::describe(cluster)]),
-            Inspection::Topology => Ok(topology::table(view, false)),
-            Inspection::Breakpoints => Ok(breakpoints(view)),
-            Inspection::Help(command) => help(command.as_deref()),
-        }
-    }
-
-    /// Proposes operations to a replica, as one instance.
-    fn propose(
-        &mut self,
-        cluster: &mut impl Cluster,
-        at: ReplicaId,
-        proposals: Vec<ProposedOperation>,
-    ) -> ScriptResult {
-        let mut command = |proposal: ProposedOperation| match proposal.request {
-            Some(request) => {
-                vec![epaxos::Command { request, operation: proposal.operation }]
-            }
-            None => cluster.make_commands(vec![proposal.operation]),
-        };
-        let commands: Vec<_> = proposals.into_iter().flat_map(&mut command).collect();
-        cluster.propose_commands(at, commands.clone())?;
-        self.open.extend(commands.into_iter().map(|it| (it.request, it.operation)));
-        Ok(vec![])
     }
 
     fn watch(&mut self, view: &View, request: &WatchRequest) -> ScriptResult {
@@ -158,13 +139,12 @@ impl Session {
         Ok([earlier, own].concat())
     }
 
-    fn burst(&mut self, cluster: &mut impl Cluster, burst: Burst) -> ScriptResult {
-        let proposals = burst::proposals(cluster, burst, self.bursts)?;
-        let operations: Vec<_> = proposals.iter().map(|(_, operation)| operation.clone()).collect();
-        let requests = cluster.propose_all(proposals)?;
+    /// Returns the writes of a burst.
+    pub(super) fn writes(&mut self, cluster: &impl Cluster, burst: Burst) -> Writes {
+        let prefix = cluster.load_generator().map_or("", LoadGenerator::prefix);
+        let writes = Writes::new(burst, prefix, self.bursts);
         self.bursts += u64::from(burst.count);
-        self.open.extend(requests.into_iter().zip(operations));
-        Ok(vec![])
+        writes
     }
 
     /// Applies a command for faults. Replicas with healed links fetch missed decisions.
@@ -200,7 +180,7 @@ impl Session {
         no_output(cluster.set_conditions(conditions))
     }
 
-    fn set_paused(cluster: &mut impl Cluster, paused: bool) -> ScriptResult {
+    pub(super) fn set_paused(cluster: &mut impl Cluster, paused: bool) -> ScriptResult {
         Self::change_conditions(cluster, |conditions| conditions.paused = paused)
     }
 
@@ -245,8 +225,8 @@ impl Session {
     /// Lets time pass until no proposal is open, for at most `limit`. A paused cluster stays as it is.
     pub fn await_answers(&mut self, cluster: &mut impl Cluster, limit: Duration) {
         for _ in 0..limit.as_millis() / ANSWER_POLL.as_millis() {
-            self.close_answered(cluster);
-            let is_over = self.open.is_empty() || cluster.view().conditions.paused;
+            self.take_answers(cluster);
+            let is_over = cluster.proposals().open().len() == 0 || cluster.view().conditions.paused;
             if is_over || cluster.sleep(ANSWER_POLL).is_err() {
                 break;
             }
@@ -255,60 +235,77 @@ impl Session {
 
     /// Ends the session, and returns the proposals without an outcome.
     pub fn into_unanswered(mut self, cluster: &mut impl Cluster) -> Unanswered {
-        self.close_answered(cluster);
+        self.take_answers(cluster);
         // A reply may still be on its way to the client.
+        let mut open: BTreeMap<_, _> = cluster.proposals().open().collect();
         for effect in cluster.view().log.iter().flat_map(|entry| &entry.step.effects) {
-            if let Effect::Reply(reply) = effect {
-                self.close(&reply.command.request, Some(&reply.outcome));
+            if let Effect::Reply(reply) = effect
+                && open.remove(&reply.command.request).is_some()
+            {
+                self.note_end(
+                    &reply.command.request,
+                    &reply.command.operation,
+                    reply.outcome == Outcome::Unknown,
+                );
             }
         }
-        let failed = self.failed.into_values().collect();
-        Unanswered { open: self.open.into_values().collect(), failed }
+        let open = open.into_values().map(|proposal| proposal.operation.clone()).collect();
+        Unanswered { open, failed: self.failed.into_values().collect() }
     }
 
-    fn close_answered(&mut self, cluster: &mut impl Cluster) {
-        for answer in cluster.take_answers() {
-            self.close(&answer.request, answer.result.as_ref().ok());
+    fn take_answers(&mut self, cluster: &mut impl Cluster) -> Vec<Answer> {
+        let answers = cluster.take_answers();
+        for answer in &answers {
+            self.note_end(&answer.request, &answer.proposal.operation, answer.is_unknown());
         }
+        answers
     }
 
-    /// Records the end of a proposal. Returns its operation if it was open.
-    fn close(&mut self, request: &RequestId, outcome: Option<&Outcome>) -> Option<Operation> {
-        let operation = self.open.remove(request)?;
-        if matches!(outcome, None | Some(Outcome::Unknown)) {
+    fn note_end(&mut self, request: &RequestId, operation: &Operation, is_unknown: bool) {
+        if is_unknown {
             self.failed.insert(request.clone(), operation.clone());
         } else {
             // This may be a retry.
             self.failed.remove(request);
         }
-        Some(operation)
     }
 
     /// Formats the new answers, followed by the open proposals.
     fn answers(&mut self, cluster: &mut impl Cluster) -> Vec<String> {
-        let mut lines = Vec::new();
-        for answer in cluster.take_answers() {
-            let outcome = answer.result.as_ref().ok();
-            let Some(operation) = self.close(&answer.request, outcome) else { continue };
-            lines.push(match answer.result {
-                Ok(outcome) => format!("{operation} = {outcome}"),
-                Err(error) if was_received(cluster.view(), &answer.request) => {
-                    format!("{operation} failed: {error}; its outcome is unknown")
-                }
-                Err(error) => format!("{operation} failed: {error}"),
-            });
-        }
-        lines.extend(self.open_proposals(cluster.view()));
-        lines
+        let line = |Answer { proposal: Proposal { operation, stage, .. }, result, .. }| match result
+        {
+            Ok(outcome) => format!("{operation} = {outcome}"),
+            Err(error) if stage == Stage::Sent => format!("{operation} failed: {error}"),
+            Err(error) => format!("{operation} failed: {error}; its outcome is unknown"),
+        };
+        self.take_answers(cluster).into_iter().map(line).chain(open_proposals(cluster)).collect()
     }
+}
 
-    /// Formats the proposals without an answer, each with the reason.
-    fn open_proposals(&self, view: &View) -> impl Iterator<Item = String> {
-        self.open.iter().map(|(request, operation)| match waits_for(view, request) {
-            None => format!("{operation} is open"),
-            Some(reason) => format!("{operation} is open: {reason}"),
-        })
-    }
+/// Proposes operations to a replica, as one instance.
+fn propose(
+    cluster: &mut impl Cluster,
+    at: ReplicaId,
+    proposals: Vec<ProposedOperation>,
+) -> ScriptResult {
+    let mut command = |proposal: ProposedOperation| match proposal.request {
+        Some(request) => {
+            vec![epaxos::Command { request, operation: proposal.operation }]
+        }
+        None => cluster.make_commands(vec![proposal.operation]),
+    };
+    let commands: Vec<_> = proposals.into_iter().flat_map(&mut command).collect();
+    no_output(cluster.propose_commands(at, commands))
+}
+
+/// Proposes the next writes of a burst. Returns whether they were the last.
+pub(super) fn propose_some(
+    cluster: &mut impl Cluster,
+    writes: &mut Writes,
+) -> Result<bool, String> {
+    writes.choose_leaders(cluster.view())?;
+    cluster.propose_some(writes)?;
+    Ok(writes.sent() == writes.total())
 }
 
 /// Pauses the cluster if an event has matched a breakpoint since `before`. Returns the match.
@@ -343,30 +340,6 @@ fn no_output(done: Result<(), ControlError>) -> ScriptResult {
     Ok(vec![])
 }
 
-/// Describes the effect of an input without applying it.
-fn preview(cluster: &mut impl Cluster, next: PendingInput) -> ScriptResult {
-    let named = match next {
-        PendingInput::Deliver(id) => cluster.flight(id)?.envelope.to,
-        PendingInput::Wake(replica) => replica,
-    };
-    let instances = cluster.view().replica(named).instances.len();
-    if instances > PREVIEW_INSTANCES_MAX {
-        return Err(format!(
-            "{named} has {instances} instances; a preview is limited to {PREVIEW_INSTANCES_MAX}"
-        ));
-    }
-    let step = cluster.preview(next)?;
-    let mut log = Log::new(1);
-    let entry = log.append(step);
-    let lines = TraceLine::of(&entry, 0);
-    let summary = std::iter::once(sentence(cluster.view(), &entry));
-    Ok(summary.chain(lines.iter().map(ToString::to_string)).collect())
-}
-
-/// The maximum number of instances for a preview. It copies the replica, which takes too long
-/// beyond this.
-const PREVIEW_INSTANCES_MAX: usize = 50_000;
-
 /// Applies an action to each matching held message, oldest first.
 fn act_on<W: Cluster>(
     cluster: &mut W,
@@ -394,119 +367,4 @@ fn act_on<W: Cluster>(
         act(cluster, id)?;
     }
     Ok(vec![])
-}
-
-fn breakpoints(view: &View) -> Vec<String> {
-    match &view.conditions.breakpoints[..] {
-        [] => vec!["no breakpoint is set".to_owned()],
-        all => all.iter().map(|query| format!("break {query}")).collect(),
-    }
-}
-
-/// Formats the state of each replica, or of one instance at each replica.
-fn status(view: &View, instance: Option<InstanceId>) -> Vec<String> {
-    let replicas = view.ids();
-    let Some(id) = instance else {
-        return replicas.map(|id| replica_status(view, id)).collect();
-    };
-    let known = replicas.zip(view.instance(id)).map(|(replica, instance)| match instance {
-        None if view.replica(replica).truncated.contains(id) => {
-            format!("{replica} {id} executed and truncated")
-        }
-        None => format!("{replica} {id} unknown"),
-        Some(instance) => {
-            let path = instance.path.map(|path| format!(" {path}")).unwrap_or_default();
-            let blocked = view
-                .replica(replica)
-                .waits_for(id)
-                .map(|on| format!(" waits for {on}"))
-                .unwrap_or_default();
-            let (phase, attributes) = (instance.phase, instance.attributes);
-            format!("{replica} {id} {phase} {attributes}{path} {}{blocked}", instance.payload)
-        }
-    });
-    known.collect()
-}
-
-fn replica_status(view: &View, id: ReplicaId) -> String {
-    let replica = view.replica(id);
-    let phases = [Phase::PreAccepted, Phase::Accepted, Phase::Committed, Phase::Executed];
-    let phases = phases.map(|phase| format!("{phase}={}", replica.in_phase(phase)));
-    if view.config.external {
-        return format!("{id} {} executed=? store=? [inferred]", phases[..3].join(" "));
-    }
-    let phases = phases.join(" ");
-    let store = replica.store.iter();
-    let store: Vec<_> =
-        store.map(|(key, value)| format!("{}={}", text(key.as_bytes()), text(value))).collect();
-    let truncated = match replica.instances_truncated() {
-        0 => String::new(),
-        count => format!(" truncated={count}"),
-    };
-    let lagging = replica.lagging.map(|(by, _)| {
-        format!(" lagging: {by} has truncated instances that it lacks; it fetches a snapshot")
-    });
-    let lagging = lagging.unwrap_or_default();
-    let silent = match replica.silent {
-        silent if silent.is_empty() => String::new(),
-        silent => format!(" silent={silent}"),
-    };
-    let omitted = match replica.omitted.keys {
-        0 => String::new(),
-        keys => format!(" keys-not-shown={keys}"),
-    };
-    let id = format!("{id}{}", members::status(view, id));
-    format!("{id} {phases}{truncated}{silent} store={{{}}}{omitted}{lagging}", store.join(" "))
-}
-
-/// Formats the execution order at each replica.
-fn order(view: &View) -> Vec<String> {
-    if view.config.external {
-        return vec!["unknown: the executions of these replicas are not visible".to_owned()];
-    }
-    let line = |id: ReplicaId| {
-        let instances = view.replica(id).instances.iter();
-        let mut executed: Vec<_> =
-            instances.filter_map(|(id, instance)| Some((instance.order?, id, instance))).collect();
-        executed.sort_by_key(|(order, ..)| *order);
-        let names = executed.into_iter().map(|(_, id, instance)| {
-            let component = instance.component.as_deref().unwrap_or_default();
-            let open = if component.len() > 1 && component.first() == Some(&id) { "(" } else { "" };
-            let close = if component.len() > 1 && component.last() == Some(&id) { ")" } else { "" };
-            format!(" {open}{id}{close}")
-        });
-        format!("{id}:{}", names.collect::<String>())
-    };
-    view.ids().map(line).collect()
-}
-
-/// Whether one of the latest steps has given a request to a replica, which may then still execute it.
-fn was_received(view: &View, request: &RequestId) -> bool {
-    view.log.iter().rev().take(SEARCHED_STEPS).any(|entry| match &entry.step.input {
-        StepInput::Propose(commands) => commands.iter().any(|it| it.request == *request),
-        _ => false,
-    })
-}
-
-/// The longest search for a request, in steps.
-const SEARCHED_STEPS: usize = 10_000;
-
-/// Formats a question and its answer.
-pub(crate) fn why(view: &View, question: &Question) -> ScriptResult {
-    if let Some(id) = question.instances().into_iter().find(|id| !is_known(view, *id)) {
-        return Err(format!("no replica knows {id}"));
-    }
-    let answer = explain(view, question);
-    Ok(vec![answer.question.clone(), answer.paragraph()])
-}
-
-/// Lists the commands, or explains one.
-pub fn help(command: Option<&str>) -> ScriptResult {
-    match command {
-        None => Ok(ScriptCommand::list()
-            .into_iter()
-            .map(|(name, about)| format!("{name:8} {about}"))
-            .collect()),
-        Some(name) => ScriptCommand::explain(name).ok_or_else(|| unknown_command(name)),
-    }
 }

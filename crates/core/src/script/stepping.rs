@@ -1,6 +1,7 @@
 //! The commands `step` and `round`, which deliver held messages in their order.
 
 use crate::control::cluster::Cluster;
+use crate::control::pending_input::PendingInput;
 use crate::control::request::ScriptResult;
 use crate::control::stepwise::deliver_with_faults;
 use crate::observe::in_flight::Flight;
@@ -26,28 +27,69 @@ pub fn next_to_wake(view: &View) -> Option<ReplicaId> {
     timers.min().map(|(_, id)| id)
 }
 
-/// Delivers the oldest messages that no rule holds. Each message takes full effect before the
+/// Returns what a step of a monitor's player triggers: the oldest message that nothing but a pause holds, or else in a
+/// pause the oldest delayed one, since all are between distant sites. If `fires_timers` and no message can move, this is
+/// the next timer.
+pub fn next_input(view: &View, fires_timers: bool) -> Option<PendingInput> {
+    let is_delayed = |flight: &&Flight| matches!(flight.held, Some(HeldBy::Delay(_)));
+    let delayed = || view.in_flight.held().find(is_delayed).filter(|_| view.conditions.paused);
+    if let Some(flight) = steppable(view).next().or_else(delayed) {
+        return Some(PendingInput::Deliver(flight.envelope.id));
+    }
+    let is_idle = view.in_flight.iter().all(|flight| flight.held == Some(HeldBy::Rule));
+    if fires_timers && is_idle { next_to_wake(view).map(PendingInput::Wake) } else { None }
+}
+
+/// Takes a step of a monitor's player. Returns whether it has delivered a message.
+pub(super) fn step_of_player(
+    cluster: &mut impl Cluster,
+    fires_timers: bool,
+) -> Result<bool, String> {
+    let is_steppable = steppable(cluster.view()).next().is_some();
+    match next_input(cluster.view(), fires_timers) {
+        Some(PendingInput::Deliver(id)) if is_steppable => deliver_with_faults(cluster, id)?,
+        Some(PendingInput::Deliver(id)) => cluster.deliver(id)?,
+        Some(PendingInput::Wake(replica)) => return fire_timer(cluster, replica).map(|()| false),
+        None => return Err(nothing_to_deliver(cluster)),
+    }
+    Ok(true)
+}
+
+/// The time until the timer passes for all replicas, so that their timers keep their order.
+fn fire_timer(cluster: &mut impl Cluster, replica: ReplicaId) -> Result<(), String> {
+    let view = cluster.view();
+    let due = view.replica(replica).timer.map(|(due, _)| due).unwrap_or_default();
+    let members: Vec<_> = view.ids().filter(|id| !view.replica(*id).is_removed()).collect();
+    members.into_iter().try_for_each(|id| cluster.set_clock(id, due))?;
+    Ok(cluster.wake(replica)?)
+}
+
+/// Delivers the oldest messages that no rule or delay holds. Each message takes full effect before the
 /// next one moves.
 pub(super) fn step(cluster: &mut impl Cluster, count: StepCount) -> ScriptResult {
-    let mut left = match count {
+    let most = match count {
         StepCount::Some(count) => u64::from(count),
         StepCount::All => u64::MAX,
     };
+    match (deliver_oldest(cluster, most)?, count) {
+        (0, StepCount::Some(1..)) => Err(nothing_to_deliver(cluster)),
+        _ => Ok(vec![]),
+    }
+}
+
+/// Like [`step`], up to a breakpoint or the `most` messages. Returns their number.
+pub(super) fn deliver_oldest(cluster: &mut impl Cluster, most: u64) -> Result<u64, String> {
     let mut delivered = 0;
     let broke = cluster.view().breakpoint_hit.clone();
     let next = |view: &View| steppable(view).next().map(|flight| flight.envelope.id);
-    while left > 0
+    while delivered < most
         && cluster.view().breakpoint_hit == broke
         && let Some(id) = next(cluster.view())
     {
         deliver_with_faults(cluster, id)?;
         delivered += 1;
-        left -= 1;
     }
-    match (delivered, count) {
-        (0, StepCount::Some(1..)) => Err(nothing_to_deliver(cluster)),
-        _ => Ok(vec![]),
-    }
+    Ok(delivered)
 }
 
 /// Delivers every message that is held now and not held by a rule. Later messages stay held.

@@ -8,12 +8,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::check::{Checker, Violation};
-use crate::control::cluster::{Cluster, ProposalResult, Proposer};
+use crate::control::cluster::{Cluster, Proposer};
 use crate::control::delays::Delays;
 use crate::control::error::ControlError;
 use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
-use crate::control::stepwise::Stepwise;
+use crate::control::proposals::{Answer, Proposals};
+use crate::control::request::ProposalResult;
+use crate::control::request::Report;
+use crate::control::stepwise::{Stepwise, next_to_deliver};
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
 use crate::observe::load::LoadSettings;
 use crate::observe::network::{HeldBy, NetworkConditions};
@@ -43,14 +46,15 @@ pub struct SimulatedCluster {
     view: View,
     /// The time at which each delayed message continues.
     delays: Delays,
-    answers: Vec<ProposalResult>,
+    proposals: Proposals,
+    answers: Vec<Answer>,
     /// Requests without an answer, each with its replica.
     open: Vec<(ReplicaId, RequestId)>,
     /// Numbers the requests of the script.
     proposer: Proposer,
     load: LoadGenerator,
-    /// Recorded events, or `None` if no caller has requested them.
-    events: Option<Vec<ClusterEvent>>,
+    /// The reports, or `None` if no caller has requested them.
+    reports: Option<Vec<Report>>,
     /// The messages that were on their way to a replica when it showed its state, in a replay. The view
     /// forgets them, but they may still arrive.
     set_aside: BTreeMap<MessageId, Envelope>,
@@ -73,29 +77,55 @@ impl SimulatedCluster {
             now: Time::default(),
             view: View::new(config),
             delays: Delays::default(),
+            proposals: Proposals::default(),
             answers: Vec::new(),
             open: Vec::new(),
             proposer: Proposer::default(),
             load: LoadGenerator::default(),
-            events: None,
+            reports: None,
         }
     }
 
-    /// Records all events from now on, for [`SimulatedCluster::take_events`].
+    /// Keeps all reports from now on, for [`SimulatedCluster::take_reports`].
     pub fn record_events(&mut self) {
-        self.events.get_or_insert_default();
+        self.reports.get_or_insert_default();
     }
 
-    /// Returns the events since the last call. Empty without [`SimulatedCluster::record_events`].
+    /// Returns the reports since the last call. Empty without [`SimulatedCluster::record_events`].
+    pub fn take_reports(&mut self) -> Vec<Report> {
+        self.reports.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Like [`SimulatedCluster::take_reports`], for a caller that needs only the events.
     pub fn take_events(&mut self) -> Vec<ClusterEvent> {
-        self.events.as_mut().map(std::mem::take).unwrap_or_default()
+        let event = |report| if let Report::Event(event) = report { Some(event) } else { None };
+        self.take_reports().into_iter().filter_map(event).collect()
     }
 
-    /// Records an event, and applies it to the view.
-    fn publish(&mut self, event: ClusterEvent) {
-        if let Some(events) = &mut self.events {
-            events.push(event.clone());
+    /// Keeps a report, and applies it to the proposals and the view.
+    fn report(&mut self, report: Report) {
+        self.answers.extend(self.proposals.apply(&report));
+        if let Some(reports) = &mut self.reports {
+            reports.push(report.clone());
         }
+        if let Report::Event(event) = report {
+            self.follow(event);
+        }
+    }
+
+    fn publish(&mut self, event: ClusterEvent) {
+        self.report(Report::Event(event));
+    }
+
+    /// Notes that clients wait for the answers to these commands.
+    fn submit(&mut self, at: ReplicaId, commands: &[Command]) {
+        self.open.extend(commands.iter().map(|command| (at, command.request.clone())));
+        if let Some(report) = self.load.submission(at, commands) {
+            self.report(report);
+        }
+    }
+
+    fn follow(&mut self, event: ClusterEvent) {
         match &event {
             ClusterEvent::Step(step) => {
                 if let Some(checker) = &mut self.checker {
@@ -221,7 +251,7 @@ impl SimulatedCluster {
     /// Passes an answer to its client: the load or the script.
     fn answer(&mut self, answer: ProposalResult) {
         if !self.load.take_answer(&answer.request, &answer.result) {
-            self.answers.push(answer);
+            self.report(Report::Answer(answer));
         }
     }
 
@@ -272,8 +302,13 @@ impl Cluster for SimulatedCluster {
     ) -> Result<(), ControlError> {
         self.host(at).check_leads()?;
         self.check_continues(at)?;
-        self.open.extend(commands.iter().map(|command| (at, command.request.clone())));
+        self.check_step_limit(at)?;
+        self.submit(at, &commands);
         self.apply(at, StepInput::Propose(commands))
+    }
+
+    fn proposals(&self) -> &Proposals {
+        &self.proposals
     }
 
     fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
@@ -396,11 +431,21 @@ impl Cluster for SimulatedCluster {
         self.deliver_everything()
     }
 
+    fn is_settling(&self, waited: Duration) -> Result<bool, ControlError> {
+        // Under a load, a cluster may never be idle.
+        let may_rest = !self.view.conditions.paused && self.view.load.is_none();
+        let is_moving = self.next_delayed().is_some() || next_to_deliver(self).is_some();
+        Ok(may_rest && is_moving && waited < SETTLE_MAX)
+    }
+
     fn sleep(&mut self, duration: Duration) -> Result<(), ControlError> {
         self.pass_time(duration)
     }
 
-    fn take_answers(&mut self) -> Vec<ProposalResult> {
+    fn take_answers(&mut self) -> Vec<Answer> {
         std::mem::take(&mut self.answers)
     }
 }
+
+/// After this time, `settle` delivers the remaining messages at once.
+const SETTLE_MAX: Duration = Duration::from_secs(30);

@@ -17,11 +17,11 @@ impl App {
         let (run_tree, (branch, _)) = (&cx.timeline.run_tree, cx.timeline.position());
         match format {
             ExportFormat::View(Format::SpaceTime) => {
-                let (view, part) = (cx.view.clone(), self.screens.diagram(cx));
+                let (view, part) = (cx.view().clone(), self.screens.diagram(cx));
                 Box::new(move || Ok(space_time::picture(&view, &part)))
             }
             ExportFormat::View(format) => {
-                let view = cx.view.clone();
+                let view = cx.view().clone();
                 Box::new(move || Ok(export(format, &view)))
             }
             ExportFormat::Branch(format) => {

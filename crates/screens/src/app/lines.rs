@@ -45,8 +45,15 @@ impl App {
         let text = self.prompt.accept();
         self.guard.taken_letter = None;
         self.has_pointed = false;
-        // It must not overtake a paste.
-        while !self.waiting_lines.is_empty() {
+        let stops = |line: Line| {
+            matches!(
+                line.action,
+                Action::Script(ScriptCommand::Pause) | Action::Time(TimelineCommand::Cancel)
+            )
+        };
+        // Other lines must not overtake a paste.
+        while !self.waiting_lines.is_empty() && !self.parse(&text).ok().flatten().is_some_and(stops)
+        {
             let lines = mem::take(&mut self.waiting_lines);
             self.execute_lines(lines);
         }
@@ -99,13 +106,13 @@ impl App {
         }
     }
 
-    /// The cluster executes its commands in order. All other lines act on what the monitor has seen of it,
-    /// and so does a step, which may fire a timer.
+    /// The cluster executes its commands in order, except that `pause` overtakes a long one. All other lines act on
+    /// what the monitor has seen of it.
     fn is_ready_for(&self, line: &Line) -> bool {
         let is_sent = line.script().is_some_and(|command| {
-            !matches!(command, ScriptCommand::Inspect(Inspection::Why(_)) | ScriptCommand::Step(_))
+            !matches!(command, ScriptCommand::Inspect(Inspection::Why(_)) | ScriptCommand::Pause)
         });
-        !self.context.has_job() && (is_sent || self.context.requests.is_idle())
+        !self.context.has_job() && (is_sent || self.context.timeline.is_idle())
     }
 
     /// Executes a line, or returns why it cannot. The prompt keeps the focus, unless the line leads to
@@ -119,7 +126,7 @@ impl App {
             self.context.finish_film();
         }
         self.check_available(line.row)?;
-        line.replicas.iter().try_for_each(|replica| self.context.view.check_replica(*replica))?;
+        line.replicas.iter().try_for_each(|replica| self.context.view().check_replica(*replica))?;
         self.context.feedback.message = None;
         self.perform(line.action, line.row, is_confirmed)
     }
@@ -147,6 +154,7 @@ impl App {
                 let link = self.link()?;
                 self.context.feedback.effects.push(UiEffect::CopyLink(link));
             }
+            Action::Time(TimelineCommand::Cancel) => self.cancel()?,
             Action::Time(command) => cx.execute_timeline_command(command)?,
             Action::Target(replica) => cx.choose_target(replica)?,
             Action::Stop => self.execute_named(UiCommand::Play, row)?,
@@ -179,6 +187,13 @@ impl App {
             Action::Demo => self.demo()?,
             Action::Reset => self.reset(is_confirmed)?,
         }
+        Ok(())
+    }
+
+    /// Ends what takes long, and drops the pasted lines that wait for it.
+    pub(crate) fn cancel(&mut self) -> Result<(), String> {
+        self.context.cancel()?;
+        self.waiting_lines.clear();
         Ok(())
     }
 

@@ -81,7 +81,9 @@ impl App {
     pub fn learn(&mut self, chosen: Option<usize>) {
         if !self.return_to_lessons() {
             let way_back = self.way_here();
-            self.show_side(self.new_side(ClusterConfig::new(self.context.view.config.replicas())));
+            self.show_side(
+                self.new_side(ClusterConfig::new(self.context.view().config.replicas())),
+            );
             self.context.way_back = Some(way_back);
             self.context.settings.presenting &= !self.context.front_end().is_in_browser();
         }

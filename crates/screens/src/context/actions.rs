@@ -13,12 +13,12 @@ mod following;
 mod jobs;
 mod leaving;
 mod lesson_step;
-mod next_step;
 mod offers;
 mod playback;
 mod player;
 mod preview;
 mod questions;
+mod reports;
 mod requests;
 mod run_until;
 mod schedule_search;
@@ -36,8 +36,7 @@ use epaxos_core::timeline::tree::RunTree;
 impl Context {
     /// Replaces the displayed cluster by one without events and without a live run. Keeps the settings.
     pub fn open_cluster(&mut self, config: ClusterConfig) {
-        // Without a running search, there is nothing to cancel.
-        self.cancel().ok();
+        self.cancel_search();
         let config = ClusterConfig { endpoints: Vec::new(), ..config };
         let mut fresh = Context::new(config.clone(), self.settings.clone());
         (fresh.area, fresh.clock, fresh.way_back) = (self.area, self.clock, self.way_back);
@@ -54,15 +53,15 @@ impl Context {
         let passed = self.charts.advance(now);
         self.extend_charts(passed);
         self.run_branch();
-        self.charts.tick(&self.view, self.timeline.live_view(&self.view));
-        let stores = self.digests.tick(&self.view, now);
-        let checks = self.checks.tick(now);
+        self.charts.tick(self.timeline.view(), &self.timeline.live_or_shown().view);
+        let stores = self.digests.tick(self.timeline.view(), now);
+        let checks = self.timeline.shown_mut().checks.tick(now);
         self.report_violation();
         self.playback.tick();
-        if !self.view.conditions.paused {
-            self.requests.preview.forget();
+        if !self.view().conditions.paused {
+            self.timeline.shown_mut().requests.preview.forget();
         }
-        let busy = self.requests.tick();
+        let busy = self.timeline.tick_requests();
         let has_forgotten = self.answers.tick(now);
         self.feedback.revision += u64::from(busy || has_forgotten);
         self.check_until_idle();

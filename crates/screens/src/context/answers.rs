@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::context::feedback::Severity;
 use crate::text;
+use epaxos_core::control::proposals::Answer;
 use epaxos_core::observe::count::counted;
 
 /// A result of one line.
@@ -35,6 +36,8 @@ pub(crate) struct Answers {
     /// The answers to proposals, the newest first.
     recent: VecDeque<RecentAnswer>,
     has_answered: bool,
+    /// The answers of the live cluster that a front end of lines has yet to print.
+    pub untold: Vec<Answer>,
 }
 
 #[derive(Debug)]
@@ -83,10 +86,6 @@ impl Answers {
 
     pub(crate) fn add(&mut self, text: String, kind: ResultKind) {
         let Results { said, omitted, .. } = &mut self.results;
-        // `settle` repeats the answers.
-        if kind == ResultKind::Remark && said.iter().any(|earlier| earlier.text == text) {
-            return;
-        }
         said.push_back(Said { text, kind });
         let writes = (0..said.len()).filter(|index| said[*index].kind == ResultKind::Written);
         let surplus = writes.rev().nth(WRITES_MAX).or((said.len() > RESULTS_MAX).then_some(0));

@@ -12,8 +12,6 @@ pub(super) struct Doubt {
     pub request: RequestId,
     pub name: String,
     pub instance: InstanceId,
-    /// For a command in a branch, the number of switches at its time. `None` for the live cluster.
-    pub simulated_at: Option<u64>,
 }
 
 impl Doubt {

@@ -24,6 +24,11 @@ pub struct Jobs {
 }
 
 impl Jobs {
+    /// Whether a job continues the branch.
+    pub(super) fn advances_branch(&self) -> bool {
+        matches!(self.active, Some(BackgroundJob::Advance(_)))
+    }
+
     /// Refuses a change of the branch while a job continues it.
     pub(super) fn check_idle_for(&self, command: &ScriptCommand) -> Result<(), String> {
         match &self.active {

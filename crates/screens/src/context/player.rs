@@ -6,10 +6,9 @@ use crate::context::playback::Playback;
 use crate::context::waits::Waits;
 use crate::shell::rates::RateChange;
 use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::slow_motion::SlowMotion;
-use epaxos_core::script::stepping::steppable;
+use epaxos_core::script::stepping::next_input;
+use epaxos_protocol::id::ReplicaId;
 
 /// What follows the displayed position.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,7 +35,7 @@ pub(crate) struct Player<'a> {
     pub(super) fastest: Option<Duration>,
 }
 
-impl<'a> Player<'a> {
+impl Player<'_> {
     /// Whether the screen goes on by itself.
     pub(crate) fn is_playing(&self) -> bool {
         self.playback.on || self.waits.is_running
@@ -47,36 +46,22 @@ impl<'a> Player<'a> {
         match self.ahead {
             Ahead::RecordedSteps => true,
             Ahead::Nothing => false,
-            _ if self.waits.next_timer().is_some() => true,
-            _ if view.conditions.paused => view.in_flight.held().next().is_some(),
-            _ => self.pauses_for_step(),
+            _ if view.conditions.paused => {
+                self.next_input().is_some() || view.in_flight.held().next().is_some()
+            }
+            // The step pauses the cluster first. Other processes have clients that would wait unasked.
+            _ => self.has_real_time && self.waits.is_own && self.next_input().is_some(),
         }
     }
 
-    /// Whether a step pauses the cluster first. Other processes have clients that would wait unasked.
-    pub(super) fn pauses_for_step(&self) -> bool {
-        self.has_real_time
-            && !self.waits.view.conditions.paused
-            && self.waits.is_own
-            && (steppable(self.waits.view).next().is_some() || self.waits.next_timer().is_some())
-    }
-
-    /// Returns what the key for a step triggers: the oldest message, or else a timer.
+    /// Returns what a step triggers.
     pub(crate) fn next_input(&self) -> Option<PendingInput> {
-        match steppable(self.waits.view).next().or_else(|| self.next_delayed()) {
-            Some(flight) => Some(PendingInput::Deliver(flight.envelope.id)),
-            None => self.waits.next_timer().map(PendingInput::Wake),
-        }
+        next_input(self.waits.view, self.waits.offers_timers())
     }
 
-    /// Returns the oldest delayed message, if a step may deliver it early. The script command `step` skips
-    /// delayed messages, but between distant sites all are.
-    pub(super) fn next_delayed(&self) -> Option<&'a Flight> {
-        let view = self.waits.view;
-        if !view.conditions.paused || !matches!(self.ahead, Ahead::Time | Ahead::Deliveries) {
-            return None;
-        }
-        view.in_flight.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))))
+    /// Returns the replica whose timer a step fires.
+    pub(crate) fn next_timer(&self) -> Option<ReplicaId> {
+        if let Some(PendingInput::Wake(replica)) = self.next_input() { Some(replica) } else { None }
     }
 
     /// Whether the speed is the time of a message, and not a rate of steps.

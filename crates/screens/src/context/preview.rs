@@ -10,9 +10,6 @@ pub struct Preview {
     pub(super) pending: Option<(u64, PreviewSubject)>,
     /// The last prediction.
     pub(super) answer: Option<(PreviewSubject, ScriptResult)>,
-    /// The numbers of requests from before the view switched to another cluster. Their results are
-    /// ignored.
-    stale: Vec<u64>,
 }
 
 /// The message or timer, and the step count of its replica. After another step, the prediction may
@@ -32,10 +29,6 @@ impl Preview {
     /// Takes the result of a request. Returns false if the request belongs to another part of the
     /// screen.
     pub(crate) fn take(&mut self, request: u64, output: &ScriptResult) -> bool {
-        if let Some(index) = self.stale.iter().position(|stale| *stale == request) {
-            self.stale.swap_remove(index);
-            return true;
-        }
         match self.pending.take_if(|(pending, _)| *pending == request) {
             Some((_, subject)) => {
                 self.answer = Some((subject, output.clone()));
@@ -48,12 +41,5 @@ impl Preview {
     /// Discards the prediction, because the cluster may have changed.
     pub(crate) fn forget(&mut self) {
         self.answer = None;
-    }
-
-    /// Discards the prediction and ignores the pending request, after the view has switched to
-    /// another cluster.
-    pub(crate) fn forget_all(&mut self) {
-        self.answer = None;
-        self.stale.extend(self.pending.take().map(|(request, _)| request));
     }
 }

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use crate::context::checks::Checks;
+use crate::context::observed::Observed;
 use crate::context::selection::Selection;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::free_run::FREE_RUN_MAX;
+use epaxos_core::control::request::Report;
 use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
-use epaxos_core::observe::view::{BreakpointHit, View};
-use epaxos_core::script::command::{ScriptCommand, StepCount};
-use epaxos_core::script::session::Session;
+use epaxos_core::observe::view::BreakpointHit;
+use epaxos_core::script::service::{Clock, ScriptRequest, Service};
 use epaxos_core::script::stepping::steppable;
 use epaxos_core::script::words::time_word;
 use epaxos_core::sim::cluster::SimulatedCluster;
@@ -24,23 +24,30 @@ pub struct Replay {
     /// How many steps of the branch precede the position.
     pub at: u64,
     pub(super) cluster: SimulatedCluster,
-    pub(super) session: Session,
+    pub(super) service: Service,
+    pub(super) observed: Observed,
     /// The time of the screen up to which the branch has run. None while the user only looks at it.
     pub(super) ran_until: Option<Duration>,
-    /// The live cluster. None for a recording.
-    pub(super) live: Option<LiveState>,
 }
 
-/// The live cluster and the selection in it, while a replay is shown.
-pub(super) struct LiveState {
-    pub(super) view: View,
-    pub(super) checks: Checks,
+/// What the user has left in the live cluster, while a replay is shown.
+pub(super) struct Covered {
     pub(super) selection: Selection,
     /// The last breakpoint hit before the replay was shown.
     pub(super) last_hit: Option<BreakpointHit>,
 }
 
 impl Replay {
+    pub(super) fn new(branch: BranchId, at: u64, mut cluster: SimulatedCluster) -> Self {
+        // The monitor begins with the state of the cluster, and follows its reports from here.
+        cluster.take_answers();
+        cluster.record_events();
+        cluster.take_reports();
+        let observed = Observed::of(&cluster);
+        let service = Service::default().with_burst_max(BURST_MAX);
+        Self { branch, at, cluster, service, observed, ran_until: None }
+    }
+
     /// Whether the cluster can continue without a timer.
     pub(super) fn can_move(&self) -> bool {
         let paused = self.cluster.view().conditions.paused;
@@ -65,20 +72,18 @@ impl Replay {
         view.load.is_some() && !view.conditions.paused
     }
 
-    /// Tries a command on a copy. Returns its output if it has no effect.
-    pub(super) fn dry_run(
-        &self,
-        command: &ScriptCommand,
-        target: ReplicaId,
-    ) -> Result<Option<Vec<String>>, String> {
-        // This can take long, so the test does not execute it.
-        if let ScriptCommand::Step(StepCount::All) = command {
-            return Ok((!self.can_move()).then(Vec::new));
-        }
-        let mut session = Session::default();
-        session.at = target;
+    /// Tries a request on a copy. Returns its output if it has no effect.
+    pub(super) fn dry_run(&self, request: ScriptRequest) -> Result<Option<Vec<String>>, String> {
+        let mut service = Service::default().with_burst_max(BURST_MAX);
         let mut cluster = self.cluster.clone();
-        let output = session.perform(&mut cluster, command)?;
+        service.receive(request);
+        // A job that needs more than one slice has an effect.
+        let Some(Report::CommandOutput { result, .. }) =
+            cluster.serve(&mut service, Clock::OnDemand).pop()
+        else {
+            return Ok(None);
+        };
+        let output = result?;
         let state = |cluster: &SimulatedCluster| {
             let replicas = cluster.view().ids();
             let clocks: Vec<_> = replicas.map(|id| cluster.replicas().clock(id)).collect();
@@ -113,3 +118,6 @@ impl Replay {
         Some(format!("{replica} waits for its timer {timer}; sleep {wait} fires it"))
     }
 }
+
+/// The most commands of a burst or a sleep in a branch. The screen thread processes all of them.
+pub(super) const BURST_MAX: u32 = 10_000;

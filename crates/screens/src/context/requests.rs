@@ -1,19 +1,20 @@
-//! The commands on their way to the live cluster.
+//! The commands on their way to a cluster.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::context::addressees::Addressees;
-use crate::context::answers::Source;
 use crate::context::doubts::Doubt;
 use crate::context::feedback::Severity;
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
-use crate::context::proposals::{Answered, Proposals};
+use epaxos_core::control::proposals::Answer;
+use epaxos_core::control::request::Progress;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::command::{ScriptCommand, StepCount};
+use epaxos_protocol::id::ReplicaId;
 
-/// The commands on their way to the live cluster.
+/// The commands on their way to a cluster.
 #[derive(Debug, Default)]
 pub struct PendingCommands {
     /// The number of the next request.
@@ -25,14 +26,12 @@ pub struct PendingCommands {
     oldest: Option<u64>,
     /// Whether the cluster is busy in this sense.
     busy: bool,
-    pub(crate) proposals: Proposals,
-    pub(super) consent: Consent,
     /// The latest commands whose outcome is still unknown.
     pub(super) doubts: VecDeque<Doubt>,
     /// The requests below this number come from the demo. Their answers would replace those of the user.
     pub(super) demo_end: u64,
-    /// The request with which the player has last fired a timer.
-    pub(super) last_wake: u64,
+    /// The last submission of those requests.
+    last_of_demo: u64,
     /// The last failure, while its message is on the screen.
     pub(super) outage: Option<Outage>,
     /// The predicted effect of the selected message or timer.
@@ -49,44 +48,109 @@ pub(super) struct Consent {
 }
 
 /// A command without a result.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Pending {
-    pub line: String,
+    pub command: ScriptCommand,
     pub addressees: Addressees,
-    /// Whether it is a step of the player.
-    pub is_step: bool,
+    /// The time on the axis of the charts when it was sent.
+    pub sent_at: Duration,
+    progress: Progress,
+    is_cancelled: bool,
+}
+
+impl Pending {
+    fn can_be_cancelled(&self) -> bool {
+        use ScriptCommand::{Burst, Settle, Sleep, Step};
+        let is_long = matches!(
+            self.command,
+            Burst(_) | Sleep(_) | Settle | Step(StepCount::All | StepCount::Some(2..))
+        );
+        is_long && !self.is_cancelled
+    }
+
+    /// Returns the command with its progress.
+    fn describe(&self) -> String {
+        let percent = self.progress.percent.map(|percent| format!(" ({percent}%)"));
+        format!("{}{}", self.command, percent.unwrap_or_default())
+    }
 }
 
 impl PendingCommands {
-    /// Records a command, and returns the number of its request.
-    pub(super) fn add(&mut self, command: &ScriptCommand, addressees: Addressees) -> u64 {
-        let number = self.next;
+    /// Returns the number of a new request.
+    pub(super) fn number(&mut self) -> u64 {
         self.next += 1;
-        self.pending
-            .insert(number, Pending { line: command.to_string(), addressees, is_step: false });
+        self.next - 1
+    }
+
+    /// Records a command, and returns the number of its request.
+    pub(super) fn add(&mut self, command: ScriptCommand, target: ReplicaId, view: &View) -> u64 {
+        let number = self.number();
+        let pending = Pending {
+            addressees: Addressees::of(&command, target, view),
+            command,
+            sent_at: view.series.present(),
+            progress: Progress::default(),
+            is_cancelled: false,
+        };
+        self.pending.insert(number, pending);
         // The oldest command has been processed by now, or will never be.
         if self.pending.len() > PENDING_MAX {
             self.pending.pop_first();
         }
-        self.proposals.expect(number, command);
         number
     }
 
-    /// Whether the cluster has processed all commands.
-    pub fn is_idle(&self) -> bool {
-        self.pending.is_empty()
+    /// Returns the commands that run or wait, the oldest first.
+    fn active(&self) -> impl Iterator<Item = (&u64, &Pending)> {
+        self.pending.iter().filter(|(_, pending)| !pending.progress.is_suspended)
     }
 
-    /// Returns the number of the request that the session executes now.
-    pub(super) fn executing(&self) -> Option<u64> {
-        self.pending.keys().next().copied()
+    /// Whether the cluster has processed all commands, or suspended them.
+    pub(super) fn is_idle(&self) -> bool {
+        self.executing().is_none()
+    }
+
+    /// Returns the number of the request that the cluster executes now.
+    fn executing(&self) -> Option<u64> {
+        self.active().next().map(|(number, _)| *number)
+    }
+
+    pub(super) fn note_progress(&mut self, request: u64, progress: Progress) {
+        if let Some(pending) = self.pending.get_mut(&request) {
+            pending.progress = progress;
+        }
+    }
+
+    /// Records the number of a submission of the request that the cluster executes now.
+    pub(super) fn note_submission(&mut self, submission: u64) {
+        if self.executing().is_some_and(|number| number < self.demo_end) {
+            self.last_of_demo = submission;
+        }
+    }
+
+    pub(super) fn is_of_demo(&self, answer: &Answer) -> bool {
+        answer.proposal.submission <= self.last_of_demo
+    }
+
+    /// Whether `cancel` would end a command.
+    pub(super) fn can_cancel(&self) -> bool {
+        self.pending.values().any(Pending::can_be_cancelled)
+    }
+
+    /// Marks the command that `cancel` ends: the running one, or else the last suspended one.
+    pub(super) fn note_cancel(&mut self) {
+        let long = self.pending.values_mut().filter(|pending| pending.can_be_cancelled());
+        let (suspended, active): (Vec<_>, Vec<_>) =
+            long.partition(|pending| pending.progress.is_suspended);
+        if let Some(pending) = active.into_iter().chain(suspended.into_iter().rev()).next() {
+            pending.is_cancelled = true;
+        }
     }
 
     /// Follows a command whose client has got an error, if it has an instance.
-    pub(super) fn doubt(&mut self, answered: &Answered, name: String, simulated_at: Source) {
-        let Some(instance) = answered.instance else { return };
-        let request = answered.answer.request.clone();
-        self.doubts.push_back(Doubt { request, name, instance, simulated_at });
+    pub(super) fn doubt(&mut self, answer: &Answer, name: String) {
+        let Some(instance) = answer.proposal.instance else { return };
+        self.doubts.push_back(Doubt { request: answer.request.clone(), name, instance });
         if self.doubts.len() > DOUBTS_MAX {
             self.doubts.pop_front();
         }
@@ -114,14 +178,26 @@ impl PendingCommands {
     }
 
     fn is_busy(&self) -> bool {
-        self.oldest.is_some_and(|oldest| self.pending.contains_key(&oldest))
+        self.oldest.is_some() && self.oldest == self.executing()
     }
 
-    /// Returns the command that keeps the cluster busy, and how many commands wait behind it.
-    pub(crate) fn busy_with(&self) -> Option<(&str, usize)> {
-        let (_, command) =
-            self.pending.first_key_value().filter(|_| self.busy && self.is_busy())?;
-        Some((&command.line, self.pending.len() - 1))
+    /// Describes the command that the cluster executes now.
+    pub(super) fn running(&self) -> Option<String> {
+        self.active().next().map(|(_, pending)| pending.describe())
+    }
+
+    /// Describes the command that keeps the cluster busy, or else the one that a pause has suspended.
+    pub(crate) fn activity(&self) -> Option<String> {
+        let mut active = self.active();
+        let Some((_, running)) = active.next().filter(|_running| self.busy && self.is_busy())
+        else {
+            let suspended = self.pending.values().rfind(|pending| pending.progress.is_suspended)?;
+            return Some(format!("suspended: {}", suspended.describe()));
+        };
+        Some(match active.count() {
+            0 => format!("busy: {}", running.describe()),
+            waiting => format!("busy: {}, {waiting} waiting", running.describe()),
+        })
     }
 
     /// Processes a tick. Returns whether the cluster has become busy or idle.

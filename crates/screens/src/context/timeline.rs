@@ -3,17 +3,20 @@
 use std::collections::BTreeMap;
 
 use crate::context::answers::Source;
-use crate::context::checks::Checks;
 use crate::context::lesson_step::{Quiz, StepFilm};
-use crate::context::replay::LiveState;
+use crate::context::observed::{Observed, Origin};
+use crate::context::replay::Covered;
 use crate::shell::timeline_command::Destination;
 use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::proposals::Answer;
+use epaxos_core::control::request::Report;
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::replay_step::ReplayInput;
 use epaxos_core::observe::view::{BreakpointHit, View};
+use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
 
 pub(crate) use crate::context::replay::Replay;
@@ -22,10 +25,14 @@ pub(crate) use crate::context::replay::Replay;
 pub struct Timeline {
     /// The run and its branches.
     pub run_tree: RunTree,
+    /// The live cluster. None for a recording, which always shows a replay.
+    pub(crate) live: Option<Observed>,
+    /// What the user has left in the live cluster, while a replay covers it.
+    pub(super) covered: Option<Covered>,
     /// The displayed replay. None if the live cluster is shown.
     pub replay: Option<Box<Replay>>,
     /// The end of the branch that the user has left last. Its steps alone lack its clock and its load.
-    pub(super) parked: Option<Box<Replay>>,
+    pub(super) parked: Option<((BranchId, u64), Box<SimulatedCluster>)>,
     /// The bookmarks, by name.
     pub bookmarks: BTreeMap<String, (BranchId, u64)>,
     /// How often the display has switched to another cluster. After a switch, everything that was
@@ -49,6 +56,8 @@ impl Timeline {
     /// Creates the timeline of a run without steps.
     pub(super) fn new(config: ClusterConfig) -> Self {
         Self {
+            live: Some(Observed::new(config.clone())),
+            covered: None,
             run_tree: RunTree::new(config),
             replay: None,
             parked: None,
@@ -74,23 +83,75 @@ impl Timeline {
         self.run_tree.get(self.position().0).expect("the displayed branch is not deleted")
     }
 
-    /// Returns the view of the live cluster, even while a replay covers it. `shown` is the displayed one.
-    pub(crate) fn live_view<'a>(&'a self, shown: &'a View) -> &'a View {
-        self.covered().map_or(shown, |live| &live.view)
+    /// Returns the displayed cluster.
+    pub(crate) fn shown(&self) -> &Observed {
+        let replayed = self.replay.as_ref().map(|replay| &replay.observed);
+        replayed.or(self.live.as_ref()).expect("a run without a live cluster shows a replay")
     }
 
-    /// Like [`Self::live_view`], for the checks.
-    pub(super) fn live_checks<'a>(&'a self, shown: &'a Checks) -> &'a Checks {
-        self.covered().map_or(shown, |live| &live.checks)
+    pub(crate) fn shown_mut(&mut self) -> &mut Observed {
+        let replayed = self.replay.as_mut().map(|replay| &mut replay.observed);
+        replayed.or(self.live.as_mut()).expect("a run without a live cluster shows a replay")
     }
 
-    /// Returns the live cluster, if a replay covers it.
-    pub(super) fn covered(&self) -> Option<&LiveState> {
-        self.replay.as_ref()?.live.as_ref()
+    /// Returns the view of the displayed cluster.
+    pub(crate) fn view(&self) -> &View {
+        &self.shown().view
     }
 
-    pub(super) fn covered_mut(&mut self) -> Option<&mut LiveState> {
-        self.replay.as_mut()?.live.as_mut()
+    /// Returns the live cluster, even while a replay covers it. Without one, returns the displayed cluster.
+    pub(crate) fn live_or_shown(&self) -> &Observed {
+        self.live.as_ref().unwrap_or_else(|| self.shown())
+    }
+
+    pub(super) fn observed_mut(&mut self, origin: Origin) -> Option<&mut Observed> {
+        match origin {
+            Origin::Live => self.live.as_mut(),
+            Origin::Branch | Origin::Past => {
+                self.replay.as_mut().map(|replay| &mut replay.observed)
+            }
+        }
+    }
+
+    /// Returns the cluster to which commands go.
+    pub(super) fn addressee(&self) -> Origin {
+        if self.replay.is_some() { Origin::Branch } else { Origin::Live }
+    }
+
+    /// Applies a report of a cluster, and records its new steps. Returns the answer that it gives.
+    pub(super) fn apply(&mut self, origin: Origin, report: Report) -> Option<Answer> {
+        let (observed, recorded_in) = match (origin, &mut self.replay) {
+            (Origin::Live, _) => (self.live.as_mut()?, Some(BranchId::MAIN)),
+            (Origin::Branch, Some(replay)) => (&mut replay.observed, Some(replay.branch)),
+            (Origin::Past, Some(replay)) => (&mut replay.observed, None),
+            (_, None) => return None,
+        };
+        let (Report::Event(event), Some(branch)) = (&report, recorded_in) else {
+            return observed.apply(report);
+        };
+        self.run_tree.record_event(branch, event);
+        let answer = observed.apply(report);
+        self.run_tree.record_view(branch, &observed.view);
+        answer
+    }
+
+    /// Tells the charts of the live cluster that its next step has the time of another process.
+    pub(super) fn expect_new_clock(&mut self) {
+        if let Some(live) = &mut self.live {
+            live.view.series.expect_new_clock();
+            self.run_tree.record_view(BranchId::MAIN, &live.view);
+        }
+    }
+
+    /// Processes a tick. Returns whether a cluster has become busy or idle.
+    pub(super) fn tick_requests(&mut self) -> bool {
+        let replayed = self.replay.iter_mut().map(|replay| &mut replay.observed);
+        replayed.chain(&mut self.live).fold(false, |changed, own| own.requests.tick() || changed)
+    }
+
+    /// Whether the live and the displayed cluster have processed all commands, or suspended them.
+    pub fn is_idle(&self) -> bool {
+        self.shown().requests.is_idle() && self.live_or_shown().requests.is_idle()
     }
 
     /// Whether the user has made branches or bookmarks.
@@ -135,7 +196,7 @@ impl Timeline {
 
     /// Whether a live cluster exists, displayed or not.
     pub fn is_live(&self) -> bool {
-        self.replay.as_ref().is_none_or(|replay| replay.live.is_some())
+        self.live.is_some()
     }
 
     /// Whether the displayed position belongs to the current step of the active lesson.
@@ -247,14 +308,11 @@ impl Timeline {
         self.film = Some(Box::new(film));
     }
 
-    /// Ends the displayed replay, and returns the live cluster behind it. An open end of a branch is parked.
-    pub(super) fn leave_replay(&mut self, is_open_end: bool) -> Option<LiveState> {
-        let mut replay = self.replay.take()?;
-        let live = replay.live.take();
-        if is_open_end {
-            self.parked = Some(replay);
+    /// Ends the displayed replay. An open end of a branch is parked.
+    pub(super) fn leave_replay(&mut self, is_open_end: bool) {
+        if let Some(replay) = self.replay.take().filter(|_replay| is_open_end) {
+            self.parked = Some(((replay.branch, replay.at), Box::new(replay.cluster)));
         }
-        live
     }
 
     /// Lets the film of a lesson follow the displayed position.

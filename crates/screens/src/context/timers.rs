@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::stepwise::Stepwise;
+use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::observe::view::View;
 use epaxos_core::sim::cluster::SimulatedCluster;
@@ -62,6 +63,14 @@ impl Timers {
     pub(crate) fn set_forward(&mut self, id: ReplicaId, time: Time) {
         if let Some(Countdown { clock: (_, now), .. }) = self.by_replica.get_mut(id.index()) {
             *now = time.max(*now);
+        }
+    }
+
+    /// Follows a step of the player. If that has fired a timer, its time has passed for all replicas.
+    pub(crate) fn follow_step(&mut self, view: &View) {
+        let last = view.log.iter().next_back().map(|entry| &entry.step);
+        if let Some(wake) = last.filter(|step| step.input == StepInput::Wake) {
+            view.ids().for_each(|id| self.set_forward(id, wake.now));
         }
     }
 

@@ -8,7 +8,6 @@ use crate::text;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::stepping::next_to_wake;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
@@ -30,13 +29,9 @@ impl Waits<'_> {
         if self.is_own { self.view.pace() } else { self.view.conditions.slow }
     }
 
-    /// Returns the replica whose timer a step fires. In scripts, challenges and other processes, only
-    /// `wake` does that.
-    pub(crate) fn next_timer(&self) -> Option<ReplicaId> {
-        let fires = self.is_shown
-            && self.is_own
-            && self.view.in_flight.iter().all(|flight| flight.held == Some(HeldBy::Rule));
-        if fires { next_to_wake(self.view) } else { None }
+    /// Whether the screen offers a step that fires a timer. In challenges and other processes, only `wake` does that.
+    pub(super) fn offers_timers(&self) -> bool {
+        self.is_shown && self.is_own
     }
 
     /// Returns the next timer of a replica, the real time until it fires, and which share of its time that

@@ -35,7 +35,7 @@ pub(crate) fn until_timer(cx: &Context, id: ReplicaId) -> Duration {
 
 /// Returns how much slower than the user's clock those of the replicas run, if they do.
 pub(crate) fn slowdown(cx: &Context) -> Option<f64> {
-    let factor = cx.view.conditions.slow.in_real_time(Duration::from_secs(1)).as_secs_f64();
+    let factor = cx.view().conditions.slow.in_real_time(Duration::from_secs(1)).as_secs_f64();
     (factor > 1.0).then_some(factor)
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn slowdown(cx: &Context) -> Option<f64> {
 pub(crate) fn remark(cx: &Context) -> Option<String> {
     let theirs = match slowdown(cx) {
         Some(factor) => format!("run {factor}× slower"),
-        None if cx.view.series.was_slowed() => "ran slower".to_owned(),
+        None if cx.view().series.was_slowed() => "ran slower".to_owned(),
         None => return None,
     };
     Some(format!("times are on your clock; the replicas' clocks {theirs}"))

@@ -46,7 +46,7 @@ pub(crate) fn kinds(view: &View) -> Vec<MessageKind> {
 
 /// Returns the headings of counts, in cells of this width.
 pub(crate) fn headings(cx: &Context, width: usize) -> impl Iterator<Item = Span<'static>> {
-    let names = iter::once("all".to_owned()).chain(cx.view.ids().map(|id| id.to_string()));
+    let names = iter::once("all".to_owned()).chain(cx.view().ids().map(|id| id.to_string()));
     names.map(move |name| number(&name, width, cx.theme().heading()))
 }
 

@@ -13,13 +13,13 @@ type Hint = (&'static str, String);
 pub(crate) fn hint(cx: &Context) -> Hint {
     let target = cx.selection.target;
     let usual = || {
-        let serves = cx.view.replica(target).serves(target);
+        let serves = cx.view().replica(target).serves(target);
         (
             "type a command, such as",
             if serves { WRITE.to_owned() } else { write_beside(target, cx) },
         )
     };
-    if cx.is_elsewhere() || cx.view.load.is_some() {
+    if cx.is_elsewhere() || cx.view().load.is_some() {
         return usual();
     }
     experiment(cx).or_else(|| way_on(cx)).unwrap_or_else(usual)
@@ -27,7 +27,7 @@ pub(crate) fn hint(cx: &Context) -> Hint {
 
 /// Returns the next move towards the first conflict, and then towards the first recovery.
 fn experiment(cx: &Context) -> Option<Hint> {
-    let view = &cx.view;
+    let view = cx.view();
     if view.replicas.iter().any(|replica| !replica.up || replica.counters.recoveries > 0) {
         return None;
     }
@@ -52,15 +52,15 @@ fn experiment(cx: &Context) -> Option<Hint> {
 }
 
 fn way_on(cx: &Context) -> Option<Hint> {
-    let next = cx.waits().next_timer().and_then(|id| cx.waits().countdown(id));
+    let next = cx.player().next_timer().and_then(|id| cx.waits().countdown(id));
     if next.is_some_and(|(timer, _)| timer.kind == TimerKind::Recover) {
         return Some(("why this replica? Type", "help timeout".to_owned()));
     }
-    let can_step = cx.view.conditions.paused && cx.player().next_input().is_some();
+    let can_step = cx.view().conditions.paused && cx.player().next_input().is_some();
     can_step.then(|| ("step with Enter, or type", "run".to_owned()))
 }
 
 fn write_beside(id: ReplicaId, cx: &Context) -> String {
-    let other = reach::next_serving(&cx.view, id).unwrap_or(id);
-    format!("put {KEY} {} @{other}", values::next(&cx.view))
+    let other = reach::next_serving(cx.view(), id).unwrap_or(id);
+    format!("put {KEY} {} @{other}", values::next(cx.view()))
 }

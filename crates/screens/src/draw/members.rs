@@ -9,14 +9,14 @@ use epaxos_protocol::id::ReplicaId;
 
 /// Returns the part of a replica in a change as a word, with its style. `None` if it has no part.
 pub(crate) fn state(cx: &Context, id: ReplicaId) -> Option<(String, Style)> {
-    let state = cx.view.member_state(id)?;
+    let state = cx.view().member_state(id)?;
     Some((state.to_string().to_uppercase(), style(cx, state)))
 }
 
 /// Whether the silence of a replica is news: it is available, and in the latest epoch.
 pub(crate) fn should_answer(cx: &Context, id: ReplicaId) -> bool {
-    let replica = cx.view.replica(id);
-    replica.is_available() && replica.is_in(cx.view.epoch_number())
+    let replica = cx.view().replica(id);
+    replica.is_available() && replica.is_in(cx.view().epoch_number())
 }
 
 /// Returns the style of a state.

@@ -22,9 +22,9 @@ pub(crate) fn counts(
     columns: [usize; COUNTED.len()],
 ) -> Vec<Span<'static>> {
     let theme = cx.theme();
-    let replica = cx.view.replica(id);
+    let replica = cx.view().replica(id);
     let count = |(phase, columns): (Phase, usize)| {
-        if phase == Phase::Executed && cx.view.config.external {
+        if phase == Phase::Executed && cx.view().config.external {
             return number("?", columns, theme.dim());
         }
         let count = replica.in_phase(phase);

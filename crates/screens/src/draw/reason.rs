@@ -11,14 +11,14 @@ use epaxos_protocol::instance::Phase;
 /// Returns the reason for the state of the selected instance in one sentence.
 pub fn in_short(cx: &Context) -> Option<String> {
     let id = cx.selection.instance?;
-    let replica = observer(&cx.view, id, cx.selection.observer)?;
-    let instance = cx.view.replica(replica).instances.get(id)?;
+    let replica = observer(cx.view(), id, cx.selection.observer)?;
+    let instance = cx.view().replica(replica).instances.get(id)?;
     let phase = if instance.cause.is_some() {
         instance.phase.min(Phase::Committed)
     } else {
         instance.phase
     };
-    if cx.view.is_reserved(id) && instance.payload == Payload::Noop {
+    if cx.view().is_reserved(id) && instance.payload == Payload::Noop {
         return Some(format!(
             "{phase} as a no-op: {} had reserved the slot before a crash.",
             id.replica

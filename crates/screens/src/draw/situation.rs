@@ -43,7 +43,7 @@ pub(crate) fn offer(cx: &Context) -> Option<Offer> {
 }
 
 fn fault(cx: &Context) -> Option<Fault> {
-    let view = &cx.view;
+    let view = cx.view();
     no_majority(view)
         .or_else(|| cut_off(view))
         .or_else(|| empty_disks(view))
@@ -53,9 +53,9 @@ fn fault(cx: &Context) -> Option<Fault> {
 /// Describes a pause in which only a timer can take a step. In a challenge, the learner finds that out.
 fn stopped_timer(cx: &Context) -> Option<Fault> {
     let is_stuck =
-        cx.view.conditions.paused && cx.view.in_flight.is_empty() && cx.ahead() == Ahead::Time;
-    let replica = next_to_wake(&cx.view).filter(|_| is_stuck)?;
-    let remedy = if cx.waits().next_timer().is_some() {
+        cx.view().conditions.paused && cx.view().in_flight.is_empty() && cx.ahead() == Ahead::Time;
+    let replica = next_to_wake(cx.view()).filter(|_| is_stuck)?;
+    let remedy = if cx.player().next_timer().is_some() {
         "step".to_owned()
     } else {
         format!("wake {replica}")
@@ -65,7 +65,7 @@ fn stopped_timer(cx: &Context) -> Option<Fault> {
 
 /// Whether a load asks for conflicts, but its messages are so fast that it has had no slow path.
 fn lacks_overlap(cx: &Context) -> bool {
-    let view = &cx.view;
+    let view = cx.view();
     view.load.is_some_and(|load| load.conflict > 0)
         && cx.settings.cluster == ShownCluster::Own
         && !cx.is_stepping()

@@ -39,17 +39,17 @@ fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
         let own = active.possible.iter().filter(|line| line.ends_with(&id.to_string()));
         return own.map(|line| Offer::line(line)).collect();
     }
-    let replica = cx.view.replica(id);
+    let replica = cx.view().replica(id);
     if replica.is_removed() || replica.unreachable.is_some() {
         return Vec::new();
     }
     if !replica.up {
         return vec![cx.offer(UiCommand::CrashOrRestart, "restart")];
     }
-    let has_timer = replica.timer.is_some() && (cx.view.load.is_none() || cx.is_stepping());
+    let has_timer = replica.timer.is_some() && (cx.view().load.is_none() || cx.is_stepping());
     let mut offers = Vec::from_iter(has_timer.then(|| cx.offer(UiCommand::Wake, "fire timer")));
     if replica.serves(id) {
-        let value = values::next(&cx.view);
+        let value = values::next(cx.view());
         offers.push(Offer::typed("write", [format!("put {KEY} {value} @{id}")]));
         offers.push(Offer::typed("read", [format!("get {KEY} @{id}")]));
         offers.extend(conflict(id, value, cx));
@@ -61,7 +61,7 @@ fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
 /// Offers two writes at once: at a replica, and at the first one that it asks. Their messages must take
 /// time, or the first would commit before the second begins.
 fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
-    let view = &cx.view;
+    let view = cx.view();
     let other = reach::next_serving(view, id)?;
     let brake = match () {
         () if view.conditions.paused => None,
@@ -75,7 +75,7 @@ fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
 }
 
 fn of_link(link: LinkId, cx: &Context) -> Vec<Offer> {
-    let is_cut = |link: &LinkId| cx.view.conditions.cuts.contains(link);
+    let is_cut = |link: &LinkId| cx.view().conditions.cuts.contains(link);
     let (cut, working): (Vec<_>, Vec<_>) = [link, link.reversed()].into_iter().partition(is_cut);
     let offer = |label, verb, links: Vec<LinkId>| {
         let lines = links.iter().map(|link| format!("{verb} {} {}", link.from, link.to));
@@ -93,14 +93,14 @@ pub(crate) fn next_steps(cx: &Context) -> Vec<Offer> {
     if !cx.showing().is_live() {
         // At full speed, a branch is over before the user has seen it.
         let is_fast =
-            cx.has_real_time() && cx.view.conditions.slow.is_off() && !cx.view.config.external;
+            cx.has_real_time() && cx.view().conditions.slow.is_off() && !cx.view().config.external;
         return Vec::from_iter(is_fast.then(|| suggest("slow")));
     }
-    let conditions = &cx.view.conditions;
-    let has_slow_path = cx.view.replicas.iter().any(|replica| replica.counters.slows > 0);
+    let conditions = &cx.view().conditions;
+    let has_slow_path = cx.view().replicas.iter().any(|replica| replica.counters.slows > 0);
     let experiment = match () {
         () if cx.is_elsewhere() || cx.is_stepping() => None,
-        () if cx.view.load.is_some() => Some("load off"),
+        () if cx.view().load.is_some() => Some("load off"),
         () => (!conditions.slow.is_off() && !has_slow_path).then_some(welcome::LOAD),
     };
     let remedy = situation::remedy(cx);

@@ -26,8 +26,8 @@ pub(crate) fn is_unused(view: &View) -> bool {
 
 /// Whether the cluster is unused, and the user can act on it. A web page has the invitation as a [`block`].
 pub(crate) fn is_due(cx: &Context) -> bool {
-    is_unused(&cx.view)
-        && !shows_only_messages(&cx.view)
+    is_unused(cx.view())
+        && !shows_only_messages(cx.view())
         && cx.showing() == Showing::Live
         && cx.failed_test.is_none()
         && !cx.is_read_only()
@@ -39,7 +39,7 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let (_, mut area) = split(area, 1);
     let introduction = format!(
         "{} replicas agree on commands with Egalitarian Paxos. Any of them can lead.",
-        cx.view.quorums().replicas()
+        cx.view().quorums().replicas()
     );
     let lines = text::wrap(&introduction, area.width.into());
     let own = take_top(&mut area, u16::try_from(lines.len()).unwrap_or(u16::MAX));
@@ -62,13 +62,13 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
 
 fn invitations(cx: &Context) -> Vec<Invitation> {
     let target = cx.selection.target;
-    let other = reach::next_serving(&cx.view, target).unwrap_or(target);
+    let other = reach::next_serving(cx.view(), target).unwrap_or(target);
     let mut invitations = vec![
         (WRITE.to_owned(), "write a value".to_owned()),
         (format!("put x 2 @{other}"), format!("let {other} lead")),
     ];
     let further = [
-        (!cx.view.conditions.paused, "pause", "hold the messages"),
+        (!cx.view().conditions.paused, "pause", "hold the messages"),
         (!cx.settings.presenting, "stage", "see the messages move"),
         (true, "demo", "watch a conflict and a crash"),
         (true, "learn", "take a lesson"),

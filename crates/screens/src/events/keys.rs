@@ -33,6 +33,10 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
         app.guard.has_strayed = false;
         return app.overwrite_line("", 0);
     }
+    if cancels && app.context.can_cancel() {
+        let result = app.cancel();
+        return app.context.notify_error(result);
+    }
     // No command begins with a sign of the player, so after a refused line it acts as a key.
     if app.prompt.is_selected()
         && app.mode == Mode::Prompt
@@ -276,7 +280,7 @@ fn ask(app: &mut App, command: UiCommand, reason: &str) {
     let cx = &app.context;
     let effect = match command {
         UiCommand::Quit => "quit".to_owned(),
-        UiCommand::CrashOrRestart => cx.selection.crash_or_restart(&cx.view).to_string(),
+        UiCommand::CrashOrRestart => cx.selection.crash_or_restart(cx.view()).to_string(),
         UiCommand::PauseOrRun => "pause or run".to_owned(),
         _ => "start a branch".to_owned(),
     };

@@ -134,7 +134,7 @@ fn click(app: &mut App, at: Position) {
         if (item.is_some() || is_on_log)
             && let Some(Thing::Replica(id)) =
                 app.screens.panes.get(pane).selected_thing(&app.context)
-            && app.context.view.replica(id).serves(id)
+            && app.context.view().replica(id).serves(id)
         {
             app.context.selection.target = id;
         }

@@ -49,7 +49,8 @@ impl Pane for ChartsPane {
         }
         offers::mark(frame, top, figures.question().as_deref().map(Offer::line), cx);
 
-        let lacks_sites = place.size == SizeClass::Compact && cx.view.conditions.topology.is_some();
+        let lacks_sites =
+            place.size == SizeClass::Compact && cx.view().conditions.topology.is_some();
         let label = if lacks_sites { "sites, numbers" } else { "numbers" };
         let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, label);
         let rest =
@@ -87,7 +88,7 @@ pub(crate) fn position_at(at: Position, pane: Rect, cx: &Context) -> Option<u64>
 
 /// Returns the rows of the table, and the parts of the pane from its upper edge to its lower one.
 fn layout(pane: Rect, figure_lines: usize, cx: &Context) -> (Rows, [Rect; 9]) {
-    let replicas = u16::try_from(cx.view.replicas.len()).unwrap_or(u16::MAX);
+    let replicas = u16::try_from(cx.view().replicas.len()).unwrap_or(u16::MAX);
     let (rows, table, labels) = match pane.height.saturating_sub(FIXED_ROWS + replicas) {
         // The smallest terminal has room only for the sums.
         0..LEAST => (Rows::Folded, 1 + u16::from(pane.height > FIXED_ROWS + LEAST), 1),

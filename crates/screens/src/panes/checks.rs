@@ -74,7 +74,7 @@ impl ChecksPane {
 
     /// Goes to the instance of the first violation of the selected property.
     fn open(&self, cx: &mut Context) {
-        let first = cx.checks.violations_of(self.selected(cx)).next();
+        let first = cx.checks().violations_of(self.selected(cx)).next();
         let violated = first.and_then(|violation| Some((violation.instance?, violation.replica)));
         match violated.or_else(|| Some((cx.failed_test.as_ref()?.instance?, None))) {
             Some((instance, replica)) => {
@@ -152,7 +152,7 @@ impl Pane for ChecksPane {
             format!("  #{}: {}", violation.at.saturating_sub(1), violation.sentence)
         };
         let mut lines = vec![format!("{}: {}", property.name(), property.summary())];
-        lines.extend(cx.checks.violations_of(property).map(line));
+        lines.extend(cx.checks().violations_of(property).map(line));
         if lines.len() == 1 {
             let result =
                 if is_checked(cx, property) { "no violation found" } else { "not checked" };
@@ -167,11 +167,11 @@ impl Pane for ChecksPane {
         let height = detail_height(rows.height);
         let detail = take_bottom(&mut rows, height);
         let below = listed.len().saturating_sub(self.list.offset + usize::from(rows.height));
-        let remark = match cx.checks.violations().len() {
+        let remark = match cx.checks().violations().len() {
             0 if cx.failed_test.is_some() => "the run has failed its test".to_owned(),
-            0 if cx.checks.is_partial() => "decisions checked, no violations".to_owned(),
+            0 if cx.checks().is_partial() => "decisions checked, no violations".to_owned(),
             0 => {
-                let steps = cx.checks.checked().unwrap_or(cx.view.log.len());
+                let steps = cx.checks().checked().unwrap_or(cx.view().log.len());
                 format!("{} checked, no violations", counted(steps, "step"))
             }
             count => counted(count, "violation"),
@@ -194,10 +194,10 @@ fn status(cx: &Context, property: Property) -> PropertyStatus {
     let rule = cx.failed_test.as_ref().and_then(|test| test.rule.as_deref());
     if rule == Some(property.name()) {
         PropertyStatus::Broken
-    } else if shows_only_messages(&cx.view) {
+    } else if shows_only_messages(cx.view()) {
         PropertyStatus::Unknown
     } else {
-        cx.checks.status(property)
+        cx.checks().status(property)
     }
 }
 
@@ -213,7 +213,7 @@ fn detail_height(height: u16) -> u16 {
 
 fn row(cx: &Context, property: Property, selected: bool, columns: usize) -> Line<'static> {
     let theme = cx.theme();
-    let count = cx.checks.violations_of(property).count();
+    let count = cx.checks().violations_of(property).count();
     let (sign, style, note) = match status(cx, property) {
         PropertyStatus::Holds => ("ok", theme.good(), String::new()),
         PropertyStatus::Unknown | PropertyStatus::HeldAt(0) => {
@@ -249,7 +249,7 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
     let rule = "─".repeat(columns);
     let mut lines = vec![Line::styled(rule, theme.dim())];
     let styled = |line: String| Line::styled(format!(" {line}"), theme.text());
-    let mut violations = cx.checks.violations_of(property).peekable();
+    let mut violations = cx.checks().violations_of(property).peekable();
     if violations.peek().is_none() {
         if let Some(test) = &cx.failed_test {
             let verdict =
@@ -258,9 +258,9 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
             lines.extend(verdict.map(|line| Line::styled(format!(" {line}"), theme.bad())));
         }
         let mut about = property.description();
-        if shows_only_messages(&cx.view) {
+        if shows_only_messages(cx.view()) {
             about.insert_str(0, "Not checked: the messages lack fields. ");
-        } else if cx.view.config.external && !is_checked(cx, property) {
+        } else if cx.view().config.external && !is_checked(cx, property) {
             about.insert_str(0, "Not checked: the executions of these replicas are not visible. ");
         }
         lines.extend(text::wrap(&about, columns.saturating_sub(2)).into_iter().map(styled));

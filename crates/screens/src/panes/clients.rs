@@ -98,12 +98,12 @@ impl ClientsPane {
             self.read = (cx.timeline.switches, 0);
             self.clients.clear();
         }
-        for id in self.read.1.max(cx.view.log.truncated())..cx.view.log.len() {
-            if let Some(entry) = cx.view.log.get(id) {
-                self.read_entry(entry, &cx.view);
+        for id in self.read.1.max(cx.view().log.truncated())..cx.view().log.len() {
+            if let Some(entry) = cx.view().log.get(id) {
+                self.read_entry(entry, cx.view());
             }
         }
-        self.read.1 = cx.view.log.len();
+        self.read.1 = cx.view().log.len();
     }
 
     fn read_entry(&mut self, entry: &Entry, view: &View) {

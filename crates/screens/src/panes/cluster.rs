@@ -83,21 +83,21 @@ impl Pane for ClusterPane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
-        let topology = &cx.view.conditions.topology;
+        let topology = &cx.view().conditions.topology;
         if self.places.len() != cx.replicas() || self.topology != *topology {
             self.places = places::of(cx.replicas(), topology.as_deref());
             self.topology.clone_from(topology);
         }
         self.selected = self.selected.min(cx.replicas() - 1);
         self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
-        self.picked.take_if(|id| cx.view.in_flight.get(*id).is_none());
+        self.picked.take_if(|id| cx.view().in_flight.get(*id).is_none());
         let moves = !place.area.is_empty() && !cx.settings.reduces_motion && cx.film().is_none();
         self.traffic.sync(cx.picture_clock().filter(|_| moves), cx);
         let map = Map::of(&self.places, place.rows(0), cx);
-        self.border.sync(reach::sides(&cx.view), &map);
+        self.border.sync(reach::sides(cx.view()), &map);
         self.has_cards = map.card.is_some();
         if self.has_cards {
-            self.attempts.sync(&cx.view, cx.timeline.switches);
+            self.attempts.sync(cx.view(), cx.timeline.switches);
         }
     }
 
@@ -194,7 +194,7 @@ impl ClusterPane {
         markers.retain(|marker| map.has(marker.link));
         // A cut stops a message in the middle of its link, unless the border comes first.
         for Marker { link, along, .. } in &mut markers {
-            if cx.view.conditions.cuts.contains(link) {
+            if cx.view().conditions.cuts.contains(link) {
                 *along *= self
                     .border
                     .crossing(map, map.on(*link, 0.0), map.on(*link, 0.5))
@@ -211,9 +211,9 @@ impl ClusterPane {
     }
 
     fn remark(&self, cx: &Context) -> String {
-        match cx.view.in_flight.len() {
+        match cx.view().in_flight.len() {
             // The boxes show the present, and would seem to be ahead of the messages.
-            _ if self.has_cards && !cx.is_stepping() && !cx.view.conditions.delays_any() => {
+            _ if self.has_cards && !cx.is_stepping() && !cx.view().conditions.delays_any() => {
                 "messages are replayed; type slow to see them live".to_owned()
             }
             0 => String::new(),
@@ -250,15 +250,15 @@ impl ClusterPane {
     }
 
     fn render_replicas(&self, frame: &mut Frame, map: &Map, place: Placement, cx: &Context) {
-        for id in cx.view.ids().filter(|_| map.card.is_none()) {
-            let Some(state) = cx.view.member_state(id) else { continue };
+        for id in cx.view().ids().filter(|_| map.card.is_none()) {
+            let Some(state) = cx.view().member_state(id) else { continue };
             // The word stands above the name. In the top row it stands beside it, clear of the links.
             let [x, y] = map.point(id);
             let aside = if x > f64::from(map.area.width) * 0.6 { -8.0 } else { 8.0 };
             let point = if y < 1.0 { [x + aside, y] } else { [x, y - 1.0] };
             map.put(frame, point, Line::styled(state.to_string(), members::style(cx, state)));
         }
-        for (id, cells) in cx.view.ids().zip(map.replicas()) {
+        for (id, cells) in cx.view().ids().zip(map.replicas()) {
             let is_selected = place.framed && self.link.is_none() && id.index() == self.selected;
             let name = label(cx, id, is_selected, map.site);
             if map.card.is_some() {
@@ -274,14 +274,14 @@ impl ClusterPane {
 }
 
 fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Line<'static> {
-    let (theme, replica) = (cx.theme(), cx.view.replica(id));
+    let (theme, replica) = (cx.theme(), cx.view().replica(id));
     let (fault, style) = match (&replica.unreachable, replica.up) {
         _ if replica.is_removed() => ("", theme.dim()),
         (Some(_), _) => ("?", theme.bad()),
         (None, false) => ("✗", theme.bad()),
         (None, true) => ("", theme.title(id == cx.selection.target)),
     };
-    let name = cx.view.conditions.topology.as_ref().map(|topology| topology.site(id));
+    let name = cx.view().conditions.topology.as_ref().map(|topology| topology.site(id));
     let name = name.map(|name| format!(" {}", text::cut(name, site))).unwrap_or_default();
     let (mark, style) =
         if is_selected { (glyphs::SELECTED, style.patch(theme.selection())) } else { (" ", style) };

@@ -30,10 +30,10 @@ impl Pane for CountersPane {
 
     /// The history moves with the clock, as long as it has a message.
     fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
-        let series = &cx.view.series;
+        let series = &cx.view().series;
         let now = series.present().as_secs();
         cx.charts.has_moved
-            && series.steps_until(now.saturating_sub(SECONDS + 1)) < cx.view.log.len()
+            && series.steps_until(now.saturating_sub(SECONDS + 1)) < cx.view().log.len()
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
@@ -42,7 +42,7 @@ impl Pane for CountersPane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let sent = counts::of(&cx.view, Counters::sends_total)[0];
+        let sent = counts::of(cx.view(), Counters::sends_total)[0];
         let remark = format!("{} sent", counts::text(sent, 6));
         let rows = framed(frame, place, cx.theme(), "Messages", &remark);
         draw_lines(frame, rows, lines(cx, rows));
@@ -53,7 +53,7 @@ impl Pane for CountersPane {
 fn lines(cx: &Context, area: Rect) -> Vec<Line<'static>> {
     let width = usize::from(area.width);
     let height = usize::from(area.height);
-    let kinds = counts::kinds(&cx.view);
+    let kinds = counts::kinds(cx.view());
     if kinds.is_empty() {
         return vec![Line::styled(" No messages yet.", cx.theme().dim())];
     }
@@ -62,7 +62,7 @@ fn lines(cx: &Context, area: Rect) -> Vec<Line<'static>> {
         let has_received = height > 2 * kinds.len();
         return by_replica(cx, &kinds, cell.min(NUMBER), width, has_received);
     }
-    let rows = summary::rows(&cx.view, &kinds, height);
+    let rows = summary::rows(cx.view(), &kinds, height);
     let counts = text::column(rows.iter().map(|row| &row.count), NUMBER_MIN);
     let names = text::column(rows.iter().map(|row| &row.name), KIND);
     let names = names.min(width.saturating_sub(counts));
@@ -95,7 +95,7 @@ fn by_replica(
     };
     let mut lines = vec![heading];
     for kind in kinds {
-        let sends = counts::sent(&cx.view, &[*kind]);
+        let sends = counts::sent(cx.view(), &[*kind]);
         let mut sent =
             row(cell(&format!(" {kind}"), KIND, kind_style(theme, *kind)), "sent", sends);
         sent.push_span(history(cx, *kind, room));
@@ -104,7 +104,7 @@ fn by_replica(
             lines.push(row(
                 cell("", KIND, theme.text()),
                 "received",
-                counts::received(&cx.view, &[*kind]),
+                counts::received(cx.view(), &[*kind]),
             ));
         }
     }
@@ -113,7 +113,7 @@ fn by_replica(
 
 /// Returns a bar for each of the last seconds that fit into `columns`. All kinds have one scale.
 fn history(cx: &Context, kind: MessageKind, columns: usize) -> Span<'static> {
-    let series = &cx.view.series;
+    let series = &cx.view().series;
     let now = series.present().as_secs();
     let ages = (0..SECONDS.min(columns.saturating_sub(1) as u64)).rev();
     let tallies = ages.map(|age| series.tally(now.checked_sub(age)?));
@@ -123,7 +123,7 @@ fn history(cx: &Context, kind: MessageKind, columns: usize) -> Span<'static> {
     // The highest bar leaves a gap to the row above.
     let levels = glyphs::BARS.len() as u64 - 2;
     let bars = tallies.map(|tally| match tally {
-        Some(tally) if tally.is_partial && !cx.view.config.external => "?",
+        Some(tally) if tally.is_partial && !cx.view().config.external => "?",
         Some(tally) => {
             glyphs::BARS[usize::try_from((tally.sent(kind) * levels).div_ceil(most)).unwrap_or(0)]
         }

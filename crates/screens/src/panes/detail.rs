@@ -78,7 +78,7 @@ impl Pane for DetailPane {
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        instance::as_text(&cx.view, cx.selection.instance?)
+        instance::as_text(cx.view(), cx.selection.instance?)
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
@@ -106,7 +106,7 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
     let Some(id) = cx.selection.instance else {
         return vec![Line::styled("Select an instance, or propose a command.", theme.dim())];
     };
-    let known = cx.view.instance(id);
+    let known = cx.view().instance(id);
     // The full reasons change with every message, so they wait until the user opens the pane.
     let story = cx.running_story().filter(|_| !place.framed && !place.elsewhere.answer);
     let story = story.map(|story| {
@@ -116,12 +116,12 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         lines.extend(other.into_iter().flatten().map(|line| Line::styled(line, theme.notable())));
         lines
     });
-    let Some(best) = cx.view.best_known(id) else {
+    let Some(best) = cx.view().best_known(id) else {
         if let Some(story) = story {
             return story;
         }
-        if cx.view.epoch().is_some() && is_known(&cx.view, id) {
-            let answer = explain(&cx.view, &Question::suggested(&cx.view, id, None)).paragraph();
+        if cx.view().epoch().is_some() && is_known(cx.view(), id) {
+            let answer = explain(cx.view(), &Question::suggested(cx.view(), id, None)).paragraph();
             return text::wrap(&answer, width).into_iter().map(Line::raw).collect();
         }
         return vec![Line::styled(format!("No replica knows {id} yet."), theme.dim())];
@@ -139,14 +139,14 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
     if place.elsewhere.answer && lines.len() + known.len() >= place.height(0) {
         lines.clear();
     }
-    let joined = joined_ballots(&cx.view, id);
+    let joined = joined_ballots(cx.view(), id);
     let table = ReplicaTable::of(&known, &joined, columns);
     lines.push(table.heading(cx));
     for (replica, instance) in ReplicaId::all(known.len()).zip(&known) {
         lines.extend(table.row(cx, replica, *instance, joined[replica.index()]));
     }
-    for down in ReplicaId::all(known.len()).filter(|id| !cx.view.replica(*id).up) {
-        let reason = text::wrap(&reason::down(&cx.view, down), columns);
+    for down in ReplicaId::all(known.len()).filter(|id| !cx.view().replica(*id).up) {
+        let reason = text::wrap(&reason::down(cx.view(), down), columns);
         lines.extend(reason.into_iter().map(|line| Line::styled(line, theme.bad())));
     }
     lines
@@ -174,12 +174,12 @@ fn summary(
         lines.extend(payload.map(|line| Line::styled(line, theme.strong())));
     }
     first.extend(path);
-    let leader = cx.view.replica(id.replica).instances.get(id);
+    let leader = cx.view().replica(id.replica).instances.get(id);
     let proposed =
-        cx.view.replica(id.replica).history.get(id).and_then(|steps| steps.first().copied());
+        cx.view().replica(id.replica).history.get(id).and_then(|steps| steps.first().copied());
     let took = |time: Option<Duration>| match time.zip(leader) {
         Some((time, leader)) => {
-            clock::between(&cx.view, [proposed.unwrap_or(leader.since), leader.since], time)
+            clock::between(cx.view(), [proposed.unwrap_or(leader.since), leader.since], time)
         }
         None => "-".to_owned(),
     };
@@ -255,9 +255,9 @@ impl ReplicaTable {
             if cx.selection.observer == Some(replica) { theme.accent() } else { theme.text() };
         let mut spans = vec![cell(&replica.to_string(), NAME, name)];
         let Some(known) = known else {
-            let own = &cx.view.replica(replica).membership;
-            let epoch = cx.selection.instance.and_then(|id| cx.view.epoch_of(id));
-            let why = match cx.view.member_state(replica) {
+            let own = &cx.view().replica(replica).membership;
+            let epoch = cx.selection.instance.and_then(|id| cx.view().epoch_of(id));
+            let why = match cx.view().member_state(replica) {
                 Some(state) if !own.is_member() => state.to_string(),
                 _ if Some(own.number()) != epoch => format!("in epoch {}", own.number()),
                 _ => "unknown".to_owned(),
@@ -280,7 +280,7 @@ impl ReplicaTable {
         let space = self.since.saturating_sub(text::width(&since));
         let deps = match known.payload {
             Payload::Noop if known.phase >= Phase::Accepted => known.payload.to_string(),
-            _ => dependencies::listed(&cx.view, replica, &known.attributes.deps),
+            _ => dependencies::listed(cx.view(), replica, &known.attributes.deps),
         };
         let mut deps = text::wrap(&deps, self.deps).into_iter();
         spans.extend([
@@ -329,12 +329,12 @@ fn agreement(
     let decided: Vec<_> =
         known.iter().flatten().filter(|known| known.phase.is_committed()).collect();
     let first = decided.first()?;
-    let epoch = cx.view.replica(cx.view.best_informed(id)?).membership.epoch.as_ref();
-    let size = epoch.map_or(cx.view.config.replicas(), |it| it.members.len());
+    let epoch = cx.view().replica(cx.view().best_informed(id)?).membership.epoch.as_ref();
+    let size = epoch.map_or(cx.view().config.replicas(), |it| it.members.len());
     let same = decided
         .iter()
         .all(|other| other.attributes == first.attributes && other.payload == first.payload);
-    Some(if same && cx.view.config.external {
+    Some(if same && cx.view().config.external {
         Line::styled("what each replica should hold, by its messages", theme.dim())
     } else if same {
         Line::styled(format!("same decision on {}/{} replicas", decided.len(), size), theme.dim())
@@ -346,10 +346,10 @@ fn agreement(
 /// Returns the reason for the state of the instance, in sentences.
 fn why(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    let Some(replica) = observer(&cx.view, id, cx.selection.observer) else { return Vec::new() };
-    let Some(instance) = cx.view.replica(replica).instances.get(id) else {
-        let truncated = cx.view.replica(replica).truncated.contains(id);
-        let unknown = if cx.view.config.external {
+    let Some(replica) = observer(cx.view(), id, cx.selection.observer) else { return Vec::new() };
+    let Some(instance) = cx.view().replica(replica).instances.get(id) else {
+        let truncated = cx.view().replica(replica).truncated.contains(id);
+        let unknown = if cx.view().config.external {
             "has not revealed its state."
         } else {
             "does not know it."
@@ -371,8 +371,8 @@ fn why(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
         say(&mut lines, &what, theme.strong());
         lines.extend(vote_lines(cx, id, &votes, columns));
     } else {
-        let question = Question::suggested(&cx.view, id, cx.selection.observer);
-        let answer = explain(&cx.view, &question);
+        let question = Question::suggested(cx.view(), id, cx.selection.observer);
+        let answer = explain(cx.view(), &question);
         say(&mut lines, &answer.question, theme.strong());
         say(&mut lines, &with_listed_deps(cx, id, answer.paragraph()), theme.text());
     }
@@ -388,11 +388,11 @@ fn why(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
 
 /// Writes the dependencies of an instance in an answer as the table of this pane does.
 fn with_listed_deps(cx: &Context, id: InstanceId, mut answer: String) -> String {
-    let known = cx.view.ids().zip(cx.view.instance(id));
+    let known = cx.view().ids().zip(cx.view().instance(id));
     let held = known.filter_map(|(at, known)| Some((at, &known?.attributes)));
-    let proposed = proposal(&cx.view, id).map(|it| (id.replica, it));
+    let proposed = proposal(cx.view(), id).map(|it| (id.replica, it));
     for (at, Attributes { deps, .. }) in held.chain(proposed) {
-        let listed = dependencies::listed(&cx.view, at, deps);
+        let listed = dependencies::listed(cx.view(), at, deps);
         answer = answer.replace(&format!("deps={deps}"), &format!("deps={listed}"));
     }
     answer
@@ -401,13 +401,13 @@ fn with_listed_deps(cx: &Context, id: InstanceId, mut answer: String) -> String 
 /// Returns the votes that led to the slow path. They come from the log, because the instance keeps
 /// only the cause of its last change.
 fn slow_votes(cx: &Context, id: InstanceId) -> Option<Vec<(ReplicaId, Attributes)>> {
-    let leader = cx.view.replica(id.replica).instances.get(id)?;
+    let leader = cx.view().replica(id.replica).instances.get(id)?;
     let cause = leader.cause.as_ref();
     if let Some(Cause::SlowPath { votes, .. }) = cause {
         return Some(votes.clone());
     }
-    let history = cx.view.replica(id.replica).history.get(id)?;
-    let entries = history.iter().rev().filter_map(|entry| cx.view.log.get(*entry));
+    let history = cx.view().replica(id.replica).history.get(id)?;
+    let entries = history.iter().rev().filter_map(|entry| cx.view().log.get(*entry));
     entries.flat_map(|entry| entry.events()).find_map(|event| match event {
         Event::Status(change) if change.instance == id => match &change.cause {
             Cause::SlowPath { votes, .. } => Some(votes.clone()),
@@ -428,7 +428,7 @@ fn vote_lines(
     let proposal = proposal.map(|(_, attributes)| *attributes).unwrap_or_default();
     let mut union = proposal;
     let listed = |at, Attributes { seq, deps }: &Attributes| {
-        format!("seq={seq} deps={}", dependencies::listed(&cx.view, at, deps))
+        format!("seq={seq} deps={}", dependencies::listed(cx.view(), at, deps))
     };
     let margin = "               ";
     let room = columns.saturating_sub(margin.len() + " DIFFERENT".len());

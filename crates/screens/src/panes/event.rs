@@ -61,15 +61,15 @@ impl Pane for EventPane {
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
-        cx.selection.event_item(&cx.view)
+        cx.selection.event_item(cx.view())
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        cx.selection.event_text(&cx.view)
+        cx.selection.event_text(cx.view())
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let title = match (cx.selection.flight(&cx.view), cx.selection.entry(&cx.view)) {
+        let title = match (cx.selection.flight(cx.view()), cx.selection.entry(cx.view())) {
             (Some(flight), _) => format!("In flight {}", flight.envelope.id),
             (None, Some(entry)) => format!("Event #{}", entry.id),
             (None, None) => "Event".to_owned(),
@@ -87,10 +87,10 @@ impl Pane for EventPane {
 
 /// Returns the whole description, in lines of at most `columns`.
 fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
-    if let Some(flight) = cx.selection.flight(&cx.view) {
+    if let Some(flight) = cx.selection.flight(cx.view()) {
         return of_flight(cx, flight, columns);
     }
-    match cx.selection.entry(&cx.view) {
+    match cx.selection.entry(cx.view()) {
         Some(entry) => of_entry(cx, entry, columns),
         None => vec![Line::styled("Nothing has happened yet.", cx.theme().dim())],
     }
@@ -129,11 +129,13 @@ fn of_message(envelope: &Envelope) -> Vec<String> {
 fn of_flight(cx: &Context, flight: &Flight, columns: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let mut lines = flow(&of_message(&flight.envelope), columns, theme.strong());
-    let age = cx.view.log.len().saturating_sub(flight.entry + 1);
+    let age = cx.view().log.len().saturating_sub(flight.entry + 1);
     let held = match flight.held {
         Some(HeldBy::Pause) => "held by the pause",
         Some(HeldBy::Rule) => "held by a rule",
-        Some(HeldBy::Delay(_)) if !cx.view.conditions.is_only_slowed(&flight.envelope) => "delayed",
+        Some(HeldBy::Delay(_)) if !cx.view().conditions.is_only_slowed(&flight.envelope) => {
+            "delayed"
+        }
         Some(HeldBy::Delay(_)) | None => "in flight",
     };
     let facts = [
@@ -143,7 +145,7 @@ fn of_flight(cx: &Context, flight: &Flight, columns: usize) -> Vec<Line<'static>
     ];
     lines.extend(flow(&facts, columns, theme.text()));
     let next = PendingInput::Deliver(flight.envelope.id);
-    if let Some(preview) = cx.requests.preview.of(next) {
+    if let Some(preview) = cx.requests().preview.of(next) {
         lines.push(Line::styled("If it is delivered now:", theme.heading()));
         // The second line only repeats that the message is delivered.
         let shown = preview.iter().enumerate().filter(|(index, _)| *index != 1);
@@ -244,10 +246,10 @@ fn times(cx: &Context, entry: &Entry) -> Vec<String> {
         facts.push(format!("{fate} #{}", entry.id));
         let steps = entry.id - cause - 1;
         facts.push(format!("{} in flight", counted(steps, "step")));
-        let sent = cx.view.log.get(cause).map(|sent| sent.step.now);
+        let sent = cx.view().log.get(cause).map(|sent| sent.step.now);
         let took = sent.map(|sent| entry.step.now.since(sent));
         let took = took.filter(|took| !took.is_zero());
-        facts.extend(took.map(|took| clock::between(&cx.view, [cause, entry.id], took)));
+        facts.extend(took.map(|took| clock::between(cx.view(), [cause, entry.id], took)));
     }
     let replicas = cx.replicas();
     facts.push(format!("clock {}", entry.moment.clock.text(replicas)));
@@ -258,7 +260,7 @@ fn times(cx: &Context, entry: &Entry) -> Vec<String> {
 fn changed(cx: &Context, change: &StatusChange, columns: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
     // An inferred change has only the phase of the last message before it.
-    let from = if cx.view.config.external { String::new() } else { format!("{} ", change.from) };
+    let from = if cx.view().config.external { String::new() } else { format!("{} ", change.from) };
     let mut facts = vec![format!("{} {from}→ {}", change.instance, change.to)];
     if change.from == Phase::Initial {
         facts.push(change.after.to_string());
@@ -333,10 +335,10 @@ fn describe(event: &Event) -> String {
 
 /// Returns which nearby events happened before this one in causal order, and which are concurrent.
 fn surroundings(cx: &Context, entry: &Entry) -> String {
-    let first = entry.id.saturating_sub(AROUND).max(cx.view.log.truncated());
-    let last = entry.id.saturating_add(AROUND).min(cx.view.log.len());
+    let first = entry.id.saturating_sub(AROUND).max(cx.view().log.truncated());
+    let last = entry.id.saturating_add(AROUND).min(cx.view().log.len());
     let (mut before, mut concurrent) = (Vec::new(), Vec::new());
-    for other in (first..last).filter_map(|id| cx.view.log.get(id)) {
+    for other in (first..last).filter_map(|id| cx.view().log.get(id)) {
         match other.moment.order(&entry.moment) {
             CausalOrder::Before => before.push(other.id),
             CausalOrder::Concurrent => concurrent.push(other.id),

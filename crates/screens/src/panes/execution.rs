@@ -67,7 +67,7 @@ impl Pane for ExecutionPane {
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         let height = place.rows(HEADINGS).height;
         let rows = usize::from(height - footer_height(height));
-        self.list.sync(&cx.view, cx.timeline.switches, &cx.selection, rows);
+        self.list.sync(cx.view(), cx.timeline.switches, &cx.selection, rows);
     }
 
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
@@ -87,7 +87,7 @@ impl Pane for ExecutionPane {
         let height = place.rows(HEADINGS).height;
         let above = self.rows_above(cx, height - footer_height(height));
         let index = self.list.place.offset + place.row_at(at, HEADINGS + above)?;
-        let id = *self.list.listed(&cx.view, index, 1).first()?;
+        let id = *self.list.listed(cx.view(), index, 1).first()?;
         cx.selection.select(id);
         Some(index)
     }
@@ -110,11 +110,11 @@ impl Pane for ExecutionPane {
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        as_text(&cx.view, cx.selection.order_observer(), cx.selection.instance?)
+        as_text(cx.view(), cx.selection.order_observer(), cx.selection.instance?)
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let (view, list) = (&cx.view, &self.list);
+        let (view, list) = (cx.view(), &self.list);
         let observer = cx.selection.order_observer();
         let (count, executed) = (list.len(view), list.executed(view));
         // Without a chosen observer, the list shows the replica that has executed the most.
@@ -157,21 +157,21 @@ impl ExecutionPane {
     /// Returns how many of these rows the list leaves to the start of the epoch, and to the last instances
     /// before it.
     fn rows_above(&self, cx: &Context, rows: u16) -> u16 {
-        let replica = cx.view.replica(cx.selection.order_observer());
+        let replica = cx.view().replica(cx.selection.order_observer());
         if replica.membership.epoch.is_none() || self.list.filter.is_active() {
             return 0;
         }
-        let free = usize::from(rows).saturating_sub(self.list.len(&cx.view).max(1));
+        let free = usize::from(rows).saturating_sub(self.list.len(cx.view()).max(1));
         u16::try_from(free.min(1 + replica.before_cut.len())).unwrap_or(0)
     }
 
     /// Moves in the list, and selects the instance there. At its end, the selection follows new
     /// instances.
     fn move_by(&mut self, by: isize, cx: &mut Context) {
-        let length = self.list.len(&cx.view);
+        let length = self.list.len(cx.view());
         self.list.place.go(by, length);
         let index = self.list.place.selected;
-        if let Some(id) = self.list.listed(&cx.view, index, 1).first() {
+        if let Some(id) = self.list.listed(cx.view(), index, 1).first() {
             cx.selection.select(*id);
         }
         cx.selection.after_move(by, index + 1 == length);
@@ -222,16 +222,16 @@ struct ExecutionColumns {
 
 impl ExecutionColumns {
     fn of(cx: &Context, width: usize, lanes: usize, seen: &[InstanceId]) -> Self {
-        let replicas = cx.view.replicas.len();
+        let replicas = cx.view().replicas.len();
         let observer = cx.selection.order_observer();
-        let known = || seen.iter().filter_map(|id| cx.view.known_at(observer, *id));
+        let known = || seen.iter().filter_map(|id| cx.view().known_at(observer, *id));
         let orders = known().filter_map(|known| known.order);
         let order = column(orders.map(|order| order.to_string()), ORDER);
         let seq = column(known().map(|known| known.attributes.seq.to_string()), SEQ);
         let instance = column(seen.iter().map(ToString::to_string), INSTANCE);
         let command = column(known().map(|known| known.payload.to_string()), 0);
         let deps =
-            column(known().map(|known| listed(&cx.view, observer, &known.attributes.deps)), 0);
+            column(known().map(|known| listed(cx.view(), observer, &known.attributes.deps)), 0);
         let free = width.saturating_sub(1 + order + 1 + lanes + 2 + instance + seq + 1 + PATH);
         let is_tight = free < 3 * replicas + 2 * command.min(COMMAND);
         let (letter, letters) = if is_tight { (1, 1 + replicas) } else { (3, 3 * replicas) };
@@ -260,7 +260,7 @@ impl ExecutionColumns {
             self.gap(),
         ];
         for id in ReplicaId::all(cx.replicas()) {
-            let up = cx.view.replica(id).up;
+            let up = cx.view().replica(id).up;
             let name = if self.letter == 1 { id.0.to_string() } else { format!(" {id}") };
             spans.push(Span::styled(name, if up { style } else { theme.bad() }));
         }
@@ -270,7 +270,7 @@ impl ExecutionColumns {
 
     /// Returns the last instances of the previous epoch that fit into an area, and the line below them.
     fn previous_epoch(&self, cx: &Context, area: Rect) -> Vec<Line<'static>> {
-        let (theme, replica) = (cx.theme(), cx.view.replica(cx.selection.order_observer()));
+        let (theme, replica) = (cx.theme(), cx.view().replica(cx.selection.order_observer()));
         let Some(rows) = area.height.checked_sub(1) else { return Vec::new() };
         let row = |(id, known): &(InstanceId, InstanceView)| {
             Line::from(vec![
@@ -296,12 +296,12 @@ impl ExecutionColumns {
         let selected = cx.selection.instance == Some(id);
         let observer = cx.selection.order_observer();
         // An instance that the observer does not know appears as another replica knows it.
-        let here = cx.view.known_at(observer, id);
-        let at = here.map(|_| observer).or_else(|| cx.view.best_informed(id));
-        let Some((at, known)) = at.and_then(|at| Some((at, cx.view.known_at(at, id)?))) else {
+        let here = cx.view().known_at(observer, id);
+        let at = here.map(|_| observer).or_else(|| cx.view().best_informed(id));
+        let Some((at, known)) = at.and_then(|at| Some((at, cx.view().known_at(at, id)?))) else {
             return Line::styled(format!(" {observer} does not know {id}"), theme.dim());
         };
-        let unexecuted = if cx.view.config.external { "?" } else { "-" };
+        let unexecuted = if cx.view().config.external { "?" } else { "-" };
         let order = here.and_then(|here| here.order);
         let order = order.map_or_else(|| unexecuted.to_owned(), |order| order.to_string());
         let mark = if selected { glyphs::SELECTED } else { " " };
@@ -315,13 +315,13 @@ impl ExecutionColumns {
             whole(&known.payload.to_string(), self.command, theme.text()),
             number(&known.attributes.seq.to_string(), self.seq, theme.text()),
             Span::raw(" "),
-            whole(&listed(&cx.view, at, &known.attributes.deps), self.deps, theme.text()),
+            whole(&listed(cx.view(), at, &known.attributes.deps), self.deps, theme.text()),
             self.gap(),
         ];
         let epoch = here
-            .map(|_| cx.view.replica(observer).membership.number())
-            .or_else(|| cx.view.epoch_of(id));
-        for replica in &cx.view.replicas {
+            .map(|_| cx.view().replica(observer).membership.number())
+            .or_else(|| cx.view().epoch_of(id));
+        for replica in &cx.view().replicas {
             let here = replica.instance(id).filter(|_| Some(replica.membership.number()) == epoch);
             let phase = here.map_or(Phase::Initial, |here| here.phase);
             let style = theme.phase(phase);
@@ -330,7 +330,7 @@ impl ExecutionColumns {
             spans.push(Span::raw(" ".repeat(self.letter - 1)));
             spans.push(Span::styled(phase.letter().to_string(), style));
         }
-        spans.push(match (known.path, cx.view.replica(observer).waits_for(id)) {
+        spans.push(match (known.path, cx.view().replica(observer).waits_for(id)) {
             (_, Some(on)) => whole(&format!(" ◄{on}"), PATH, theme.bad()),
             (Some(path), None) => whole(&format!(" {path}"), PATH, theme.path(path)),
             (None, None) if here.is_none() => whole(" elsewhere", PATH, theme.dim()),
@@ -353,7 +353,7 @@ fn bracket(component: Option<&[InstanceId]>, id: InstanceId) -> &'static str {
 /// Returns whether all replicas have the same order, and which instances wait.
 fn summary(cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    if cx.view.config.external {
+    if cx.view().config.external {
         let notes = [
             " the executions of these replicas are not visible",
             " each letter follows from the replica's messages",
@@ -361,13 +361,13 @@ fn summary(cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
         let notes = notes.into_iter().take(rows);
         return notes.map(|note| Line::styled(text::cut(note, columns), theme.dim())).collect();
     }
-    let (same, style) = match cx.checks.status(Property::Order) {
+    let (same, style) = match cx.checks().status(Property::Order) {
         PropertyStatus::Broken => ("interfering commands have DIFFERENT orders", theme.bad()),
         PropertyStatus::HeldAt(0) => ("the orders of the replicas are not compared", theme.dim()),
         _ => ("interfering commands have one order everywhere so far", theme.text()),
     };
-    let waiting = cx.view.ids().filter_map(|id| {
-        let replica = cx.view.replica(id);
+    let waiting = cx.view().ids().filter_map(|id| {
+        let replica = cx.view().replica(id);
         let blocked = |open: &&InstanceId| {
             replica.instances.get(**open).is_some_and(|known| known.phase == Phase::Committed)
         };

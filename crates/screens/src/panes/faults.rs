@@ -79,7 +79,7 @@ impl FaultsPane {
             let sentence = format!("{} has no link to itself", self.link_cell.from);
             return cx.notify(sentence, Severity::Bad);
         };
-        let conditions = &cx.view.conditions;
+        let conditions = &cx.view().conditions;
         let change = match command {
             UiCommand::Cut => return cx.submit(cut(link, !conditions.cuts.contains(&link))),
             UiCommand::CutBothWays => return cut_both_ways(link, cx),
@@ -103,7 +103,7 @@ impl FaultsPane {
 
     /// Returns what the selected link offers, for each letter of the legend.
     fn offers(&self, cx: &Context) -> [Option<Offer>; 5] {
-        let is_cut = cx.view.conditions.cuts.contains(&self.link_cell);
+        let is_cut = cx.view().conditions.cuts.contains(&self.link_cell);
         let commands = [
             (UiCommand::HealLink, "heal the link"),
             (UiCommand::Cut, if is_cut { "uncut it" } else { "cut it" }),
@@ -123,10 +123,10 @@ impl FaultsPane {
     fn draft(&self, cx: &Context) -> String {
         let Some(link) = self.selected_link() else {
             let replica = self.link_cell.from;
-            let verb = if cx.view.replica(replica).up { "crash" } else { "restart" };
+            let verb = if cx.view().replica(replica).up { "crash" } else { "restart" };
             return format!("{verb} {replica}");
         };
-        let conditions = &cx.view.conditions;
+        let conditions = &cx.view().conditions;
         let (loss, duplicates) = (conditions.loss.of(link), conditions.duplicates.of(link));
         let delay = conditions.link_delays.of(link);
         let change = if loss == 0 && !delay.is_none() {
@@ -181,7 +181,7 @@ impl Pane for FaultsPane {
             | UiCommand::DelayMore
             | UiCommand::DuplicateMore => Some(link.is_some()),
             UiCommand::HealLink => {
-                Some(link.is_some_and(|link| is_faulty(&cx.view.conditions, link)))
+                Some(link.is_some_and(|link| is_faulty(&cx.view().conditions, link)))
             }
             _ => None,
         }
@@ -247,7 +247,7 @@ fn cut(link: LinkId, cuts: bool) -> ScriptCommand {
 
 /// Cuts a link in both directions. If both are cut, restores them.
 fn cut_both_ways(link: LinkId, cx: &mut Context) {
-    let cuts = &cx.view.conditions.cuts;
+    let cuts = &cx.view().conditions.cuts;
     let links = [link, link.reversed()];
     let uncut: Vec<_> = links.into_iter().filter(|link| !cuts.contains(link)).collect();
     let (changed, cuts) = if uncut.is_empty() { (links.to_vec(), false) } else { (uncut, true) };

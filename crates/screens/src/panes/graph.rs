@@ -110,7 +110,7 @@ impl Pane for GraphPane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         if !place.area.is_empty() {
-            self.state.sync(&cx.view, cx.selection.order_observer(), cx.selection.instance);
+            self.state.sync(cx.view(), cx.selection.order_observer(), cx.selection.instance);
         }
         self.diagram.sync(place, cx);
     }
@@ -212,7 +212,7 @@ impl GraphPane {
             return vec![Line::styled("Select an instance, or propose a command.", dim)];
         };
         let observer = cx.selection.order_observer();
-        let replica = cx.view.replica(observer);
+        let replica = cx.view().replica(observer);
         let is_earlier =
             replica.membership.epoch.as_ref().is_some_and(|it| it.earlier.contains(id));
         if is_earlier || replica.truncated.contains(id) {
@@ -244,7 +244,7 @@ fn component(view: &View, observer: ReplicaId, id: InstanceId) -> Vec<InstanceId
 fn matrix(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let observer = cx.selection.order_observer();
-    let members = component(&cx.view, observer, id);
+    let members = component(cx.view(), observer, id);
     let wide = members.iter().map(|id| text::width(&id.to_string())).max().unwrap_or(4) + 1;
     let fitting = (columns.saturating_sub(wide + 8) / wide).max(1);
     let around = members.iter().position(|own| *own == id).unwrap_or(0);
@@ -258,7 +258,7 @@ fn matrix(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
     heading.extend(shown.iter().map(|id| cell(&id.to_string(), wide, theme.heading())));
     let mut lines = vec![Line::from(heading)];
     for member in shown {
-        let known = cx.view.known_at(observer, *member);
+        let known = cx.view().known_at(observer, *member);
         let seq = known.map_or(0, |known| known.attributes.seq);
         let name = if *member == id { theme.selection() } else { theme.strong() };
         let mut spans = vec![
@@ -270,7 +270,7 @@ fn matrix(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
             if other == member {
                 return cell("·", wide, theme.dim());
             }
-            let depends = depends(&cx.view, observer, *member, *other);
+            let depends = depends(cx.view(), observer, *member, *other);
             cell(if depends { "●" } else { "" }, wide, theme.notable())
         }));
         lines.push(Line::from(spans));
@@ -294,12 +294,12 @@ fn matrix(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
 /// wait for.
 fn waiting(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    if cx.view.config.external {
+    if cx.view().config.external {
         return vec![Line::styled("Unknown: executions are not visible.", theme.dim())];
     }
     let mut lines = Vec::new();
-    for id in cx.view.ids() {
-        let replica = cx.view.replica(id);
+    for id in cx.view().ids() {
+        let replica = cx.view().replica(id);
         if !replica.up {
             lines.push(Line::styled(format!("{id} is down"), theme.bad()));
             continue;
@@ -324,19 +324,21 @@ fn waiting(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 
 /// Returns the phase of an awaited instance on a replica, and where its Commit is.
 fn missing(cx: &Context, replica: ReplicaId, on: InstanceId) -> String {
-    let coming = cx.view.in_flight.iter().take(FLIGHTS_LOOKED_AT).find(|flight| {
+    let coming = cx.view().in_flight.iter().take(FLIGHTS_LOOKED_AT).find(|flight| {
         let envelope = &flight.envelope;
         envelope.to == replica
             && envelope.message.instance() == on
             && envelope.message.kind() == MessageKind::Commit
     });
-    let known = cx.view.replica(replica).instances.get(on);
+    let known = cx.view().replica(replica).instances.get(on);
     let phase = known.map_or("unknown here".to_owned(), |known| format!("{} here", known.phase));
     match coming {
         Some(flight) => {
             let held = match flight.held {
                 Some(HeldBy::Pause | HeldBy::Rule) => "held at the gate",
-                Some(HeldBy::Delay(_)) if !cx.view.conditions.is_only_slowed(&flight.envelope) => {
+                Some(HeldBy::Delay(_))
+                    if !cx.view().conditions.is_only_slowed(&flight.envelope) =>
+                {
                     "late"
                 }
                 Some(HeldBy::Delay(_)) | None => "in flight",

@@ -95,7 +95,7 @@ impl Pane for InstancesPane {
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        instance::as_text(&cx.view, cx.selection.instance?)
+        instance::as_text(cx.view(), cx.selection.instance?)
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
@@ -131,7 +131,7 @@ impl Pane for InstancesPane {
             let mut spans = leader_cells(cx, leader, place.size);
             for slot in shown.clone() {
                 let id = InstanceId::new(leader, slot);
-                if self.matches(&cx.view, id) {
+                if self.matches(cx.view(), id) {
                     spans.extend(instance_cell(cx, id));
                 } else {
                     spans.push(Span::raw(" ".repeat(width(cx))));
@@ -150,13 +150,13 @@ impl InstancesPane {
         let columns = columns(place, cx);
         let least = (selected.slot + 1).saturating_sub(columns);
         self.first_slot = self.first_slot.clamp(least, selected.slot.max(least));
-        let end = last_slot(&cx.view).unwrap_or(0);
+        let end = last_slot(cx.view()).unwrap_or(0);
         self.first_slot = self.first_slot.min((end + 1).saturating_sub(columns).max(least));
     }
 
     /// Returns the visible slots.
     fn slots(&self, place: Placement, cx: &Context) -> Range<u64> {
-        let last = last_slot(&cx.view).unwrap_or(0);
+        let last = last_slot(cx.view()).unwrap_or(0);
         let end = self.first_slot.saturating_add(columns(place, cx));
         self.first_slot..end.min(last.saturating_add(1))
     }
@@ -174,13 +174,13 @@ impl InstancesPane {
         let Some(selected) = cx.selection.instance else { return };
         let page = columns(place, cx);
         if self.filter.is_active() {
-            if let Some(id) = self.next_match(&cx.view, selected, to, page) {
+            if let Some(id) = self.next_match(cx.view(), selected, to, page) {
                 cx.selection.select(id);
             }
             return;
         }
         let InstanceId { replica, slot } = selected;
-        let last = last_slot(&cx.view).unwrap_or(0);
+        let last = last_slot(cx.view()).unwrap_or(0);
         let last_row = cx.replicas().saturating_sub(1);
         let row = |by: isize| {
             ReplicaId::from_index(replica.index().saturating_add_signed(by).min(last_row))
@@ -220,12 +220,12 @@ impl InstancesPane {
 
     /// Selects the first matching instance, unless the selected one matches.
     fn select_match(&self, cx: &mut Context) {
-        let matches = |id| self.matches(&cx.view, id);
+        let matches = |id| self.matches(cx.view(), id);
         if !self.filter.is_active() || cx.selection.instance.is_some_and(matches) {
             return;
         }
         let rows = ReplicaId::all(cx.replicas());
-        let first = |row| Some(InstanceId::new(row, *self.matching_slots(&cx.view, row).first()?));
+        let first = |row| Some(InstanceId::new(row, *self.matching_slots(cx.view(), row).first()?));
         if let Some(id) = rows.filter_map(first).min_by_key(|id| (id.slot, id.replica)) {
             cx.selection.select(id);
         }
@@ -308,7 +308,7 @@ fn leader_cells(cx: &Context, leader: ReplicaId, size: SizeClass) -> Vec<Span<'s
     let inbox = cx.held.to(leader);
     let waiting = if inbox == 0 { theme.dim() } else { theme.notable() };
     let here = if cx.selection.target == leader { theme.strong() } else { theme.text() };
-    let up = cx.view.replica(leader).up;
+    let up = cx.view().replica(leader).up;
     // A `!` after the name marks a replica that is down.
     let name = if up { name } else { format!("{name}!") };
     let mut spans = vec![whole(&name, 3, if up { here } else { theme.bad() })];
@@ -341,7 +341,7 @@ fn instance_cell(cx: &Context, id: InstanceId) -> Vec<Span<'static>> {
 /// Returns the phase and the path of an instance as one replica knows them.
 fn known_by(cx: &Context, observer: ReplicaId, id: InstanceId) -> Vec<Span<'static>> {
     let theme = cx.theme();
-    let replica = cx.view.replica(observer);
+    let replica = cx.view().replica(observer);
     let Some(instance) = replica.instances.get(id) else {
         let truncated = replica.truncated.contains(id);
         return vec![Span::styled(if truncated { TRUNCATED } else { "-" }, theme.dim())];
@@ -356,12 +356,12 @@ fn known_by(cx: &Context, observer: ReplicaId, id: InstanceId) -> Vec<Span<'stat
 /// Returns the phase of an instance on each replica.
 fn known_by_all(cx: &Context, id: InstanceId) -> Vec<Span<'static>> {
     let theme = cx.theme();
-    let replicas = &cx.view.replicas;
+    let replicas = &cx.view().replicas;
     if replicas.iter().all(|replica| replica.instances.get(id).is_none()) {
         let truncated = replicas.iter().any(|replica| replica.truncated.contains(id));
         return vec![Span::styled(if truncated { TRUNCATED } else { "-" }, theme.dim())];
     }
-    let letters = replicas.iter().zip(cx.view.instance(id)).map(|(replica, instance)| {
+    let letters = replicas.iter().zip(cx.view().instance(id)).map(|(replica, instance)| {
         if instance.is_none() && replica.truncated.contains(id) {
             return Span::styled(TRUNCATED, theme.dim());
         }

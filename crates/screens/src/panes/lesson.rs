@@ -84,7 +84,7 @@ impl LessonPane {
             scroll: ListState::default(),
         });
         cx.settings.has_lessons = true;
-        cx.open_cluster(ClusterConfig::new(cx.view.config.replicas()));
+        cx.open_cluster(ClusterConfig::new(cx.view().config.replicas()));
         if let Some(index) = chosen {
             self.start_lesson(index, cx);
         }

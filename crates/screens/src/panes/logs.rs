@@ -76,10 +76,10 @@ impl Pane for LogsPane {
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
-        let above = bounds::rows_above(&cx.view, place.rows(HEADINGS).height);
+        let above = bounds::rows_above(cx.view(), place.rows(HEADINGS).height);
         let index = (0..cx.replicas()).find(|it| share(place.rows(0), *it, cx).contains(at))?;
         self.chosen = Some(ReplicaId::from_index(index));
-        let ended = bounds::ended(cx, &cx.view.replicas[index], above.saturating_sub(1));
+        let ended = bounds::ended(cx, &cx.view().replicas[index], above.saturating_sub(1));
         let id = if let Some(entries) = ended {
             entries.get(place.row_at(at, HEADINGS)?)?.0
         } else {
@@ -99,23 +99,23 @@ impl Pane for LogsPane {
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        instance::as_text(&cx.view, cx.selection.instance?)
+        instance::as_text(cx.view(), cx.selection.instance?)
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let is_empty = welcome::is_unused(&cx.view);
+        let is_empty = welcome::is_unused(cx.view());
         title::render(frame, place, is_empty, cx);
         let mut rows = place.rows(0);
         // The graph has the invitation if it is visible. Below headings, it would look like entries.
-        if welcome::is_due(cx) && cx.view.log.is_empty() && !place.elsewhere.dependencies {
+        if welcome::is_due(cx) && cx.view().log.is_empty() && !place.elsewhere.dependencies {
             return welcome::render(frame, rows, cx);
         }
         let headings = take_top(&mut rows, HEADINGS);
-        let above = bounds::rows_above(&cx.view, rows.height);
+        let above = bounds::rows_above(cx.view(), rows.height);
         let earlier = take_top(&mut rows, above.saturating_sub(1));
         let starts = take_top(&mut rows, above.min(1));
         let columns = visible(cx, place, rows.height);
-        for (id, column) in cx.view.ids().zip(&columns) {
+        for (id, column) in cx.view().ids().zip(&columns) {
             let area = share(headings, id.index(), cx);
             let is_current = place.framed && id == self.replica(cx);
             let marks = column.marks();
@@ -128,7 +128,7 @@ impl Pane for LogsPane {
             return render_empty(frame, rows, cx);
         }
         let ended: Vec<_> =
-            cx.view.replicas.iter().map(|it| bounds::ended(cx, it, earlier.height)).collect();
+            cx.view().replicas.iter().map(|it| bounds::ended(cx, it, earlier.height)).collect();
         let mut known = Vec::new();
         for (column, ended) in columns.iter().zip(&ended) {
             match ended {
@@ -167,7 +167,7 @@ impl LogsPane {
 
     /// Moves the selection through the current column. At its end, the selection follows again.
     fn go(&self, to: Movement, place: Placement, cx: &mut Context) {
-        let column = Column::of(cx.view.replica(self.replica(cx)));
+        let column = Column::of(cx.view().replica(self.replica(cx)));
         let positions = column.positions();
         let Some(last) = positions.clone().next_back() else { return };
         let here = cx.selection.instance.and_then(|id| column.position(id));
@@ -226,16 +226,16 @@ fn visible(cx: &Context, place: Placement, rows: u16) -> Vec<Visible<'_>> {
     let counts_in_heading = place.size == SizeClass::Compact
         && !cx.settings.presenting
         && share(place.rows(0), 0, cx).width >= HEADING_WITH_COUNT;
-    let has_ends = cx.view.replicas.iter().any(|it| it.limit().is_some());
+    let has_ends = cx.view().replicas.iter().any(|it| it.limit().is_some());
     let rows = u64::from(rows.saturating_sub(has_ends.into()));
-    let columns: Vec<_> = cx.view.replicas.iter().map(Column::of).collect();
+    let columns: Vec<_> = cx.view().replicas.iter().map(Column::of).collect();
     let kept = |column: &Column| {
         let id = cx.selection.instance?;
         // The story may dwell on a command for seconds, but a log only until it has executed it.
-        let is_waiting = column.replica.open.contains(&id) && !cx.view.config.external;
+        let is_waiting = column.replica.open.contains(&id) && !cx.view().config.external;
         (!cx.selection.follow || is_waiting).then_some(id)
     };
-    let tops = tops(&columns, rows, kept, !cx.view.config.external);
+    let tops = tops(&columns, rows, kept, !cx.view().config.external);
     let earliest = tops.iter().copied().min().unwrap_or_default();
     let parts = columns.iter().zip(tops).map(|(column, top)| {
         let count = column.count_from(top);
@@ -264,7 +264,7 @@ fn share(area: Rect, index: usize, cx: &Context) -> Rect {
 
 /// Says why the logs have no entries.
 fn render_empty(frame: &mut Frame, rows: Rect, cx: &Context) {
-    let lines: &[&str] = if shows_only_messages(&cx.view) {
+    let lines: &[&str] = if shows_only_messages(cx.view()) {
         &[" These messages lack the fields that fill a log.", " Trace and Space-time show them."]
     } else {
         &[" The logs are empty. Each replica has a column."]
@@ -280,7 +280,7 @@ fn heading(
     columns: usize,
     marks: usize,
 ) -> Line<'static> {
-    let (theme, replica) = (cx.theme(), cx.view.replica(id));
+    let (theme, replica) = (cx.theme(), cx.view().replica(id));
     let fault = match (&replica.unreachable, replica.up, replica.lagging) {
         (Some(_), ..) => Some("UNREACHABLE"),
         (None, false, _) => Some("DOWN"),

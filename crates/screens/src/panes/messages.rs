@@ -78,8 +78,8 @@ impl Pane for MessagesPane {
         let is_barred = |id: &ReplicaId| {
             cx.challenge_in_force().is_some_and(|active| !active.is_possible(&format!("wake {id}")))
         };
-        self.list.hide_timers(cx.view.ids().filter(is_barred).collect());
-        self.list.sync(&cx.view, self.filter.query(), place.height(HEADINGS));
+        self.list.hide_timers(cx.view().ids().filter(is_barred).collect());
+        self.list.sync(cx.view(), self.filter.query(), place.height(HEADINGS));
         // Without a visible cursor, a click chooses even the next message.
         let next = if cx.has_move_buttons() { None } else { cx.player().next_input() };
         let next = next.map(|input| match input {
@@ -93,7 +93,7 @@ impl Pane for MessagesPane {
     fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
         if let Navigation::Deliverable(id) = to {
             self.filter = ListFilter::default();
-            self.list.choose(&cx.view, Deliverable::Message(*id));
+            self.list.choose(cx.view(), Deliverable::Message(*id));
         }
     }
 
@@ -108,7 +108,7 @@ impl Pane for MessagesPane {
             UiCommand::Drop => self.send_for_message(cx, ScriptCommand::Drop),
             UiCommand::Duplicate => self.send_for_message(cx, ScriptCommand::Dup),
             UiCommand::Hold => {
-                let selected = self.list.selected_message(&cx.view);
+                let selected = self.list.selected_message(cx.view());
                 if let Some(kind) = selected.map(|flight| flight.envelope.message.kind()) {
                     cx.submit(ScriptCommand::Hold(Filter {
                         kind: Some(kind),
@@ -126,7 +126,7 @@ impl Pane for MessagesPane {
             UiCommand::Go(_) => Some(true),
             UiCommand::Open => Some(self.list.selected().is_some()),
             UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
-                Some(self.list.selected_message(&cx.view).is_some())
+                Some(self.list.selected_message(cx.view()).is_some())
             }
             _ => None,
         }
@@ -151,7 +151,7 @@ impl Pane for MessagesPane {
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
-        let replica = self.list.selected().and_then(|selected| selected.replica(&cx.view));
+        let replica = self.list.selected().and_then(|selected| selected.replica(cx.view()));
         FocusedItem { replica, entry: None, previews: true }
     }
 
@@ -161,9 +161,9 @@ impl Pane for MessagesPane {
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         Some(match self.list.selected()? {
-            Deliverable::Message(id) => cx.view.in_flight.get(id)?.envelope.to_string(),
+            Deliverable::Message(id) => cx.view().in_flight.get(id)?.envelope.to_string(),
             Deliverable::Timer(replica) => {
-                let (_, timer) = cx.view.replica(replica).timer?;
+                let (_, timer) = cx.view().replica(replica).timer?;
                 format!("{replica} timer {timer}")
             }
         })
@@ -221,7 +221,7 @@ impl MessagesPane {
 
 /// Draws the text of an empty list, with the way to fill it.
 fn render_nothing(frame: &mut Frame, area: Rect, cx: &Context) {
-    let (state, advice, offer) = match (cx.view.conditions.paused, cx.is_read_only()) {
+    let (state, advice, offer) = match (cx.view().conditions.paused, cx.is_read_only()) {
         (_, true) => ("Nothing is held.", "", None),
         _ if cx.challenge_in_force().is_some() || cx.failed_test.is_some() => {
             ("No message is in flight.", "", None)
@@ -267,7 +267,7 @@ impl MessageColumns {
         wide: bool,
     ) -> Self {
         let flights = seen.clone().filter_map(|row| match row {
-            Deliverable::Message(id) => cx.view.in_flight.get(*id),
+            Deliverable::Message(id) => cx.view().in_flight.get(*id),
             Deliverable::Timer(_) => None,
         });
         let attributes = flights.clone().filter_map(|flight| flight.envelope.message.attributes());
@@ -282,9 +282,9 @@ impl MessageColumns {
             .map(|flight| if wide { flight.envelope.id.to_string() } else { route_of(flight) });
         let instances = seen.filter_map(|row| match row {
             Deliverable::Message(id) => {
-                Some(cx.view.in_flight.get(*id)?.envelope.message.instance())
+                Some(cx.view().in_flight.get(*id)?.envelope.message.instance())
             }
-            Deliverable::Timer(replica) => Some(cx.view.replica(*replica).timer?.1.instance),
+            Deliverable::Timer(replica) => Some(cx.view().replica(*replica).timer?.1.instance),
         });
         let id = column(names, if wide { 6 } else { 9 });
         let route = if wide { ROUTE } else { 0 };
@@ -338,7 +338,7 @@ impl MessageColumns {
 
     fn row(&self, cx: &Context, row: Deliverable) -> Vec<Span<'static>> {
         match row {
-            Deliverable::Message(id) => match cx.view.in_flight.get(id) {
+            Deliverable::Message(id) => match cx.view().in_flight.get(id) {
                 Some(flight) if self.wide => self.wide_row(cx, flight),
                 Some(flight) => self.narrow_row(cx, flight),
                 None => Vec::new(),
@@ -352,7 +352,7 @@ impl MessageColumns {
         let envelope = &flight.envelope;
         let message = &envelope.message;
         let route = format!("{}{}{}", envelope.id.sender, glyphs::TO, envelope.to);
-        let age = cx.view.log.len().saturating_sub(flight.entry + 1);
+        let age = cx.view().log.len().saturating_sub(flight.entry + 1);
         let [seq, deps] = self.attributes(cx, message);
         vec![
             Span::raw(" "),
@@ -385,7 +385,7 @@ impl MessageColumns {
 
     fn timer_row(&self, cx: &Context, id: ReplicaId) -> Vec<Span<'static>> {
         let theme = cx.theme();
-        let Some((_, timer)) = cx.view.replica(id).timer else { return Vec::new() };
+        let Some((_, timer)) = cx.view().replica(id).timer else { return Vec::new() };
         let ahead = clock::until_timer(cx, id).as_millis();
         let ahead = if ahead == 0 { "due now".to_owned() } else { format!("in {ahead}ms") };
         let name = if self.wide { "timer".to_owned() } else { format!("timer {id}") };
@@ -404,9 +404,11 @@ impl MessageColumns {
 fn brief_deps(cx: &Context, message: &Message) -> (String, Style) {
     let theme = cx.theme();
     let Some(attributes) = message.attributes() else { return (String::new(), theme.text()) };
-    match dependencies::added(&cx.view, message.instance(), &attributes.deps) {
+    match dependencies::added(cx.view(), message.instance(), &attributes.deps) {
         Some(added) => (added, theme.notable().patch(theme.strong())),
-        None if dependencies::is_same_reply(&cx.view, message) => ("same".to_owned(), theme.text()),
+        None if dependencies::is_same_reply(cx.view(), message) => {
+            ("same".to_owned(), theme.text())
+        }
         None => (counted(attributes.deps.iter().count(), "dep"), theme.text()),
     }
 }
@@ -421,7 +423,7 @@ fn route_of(flight: &Flight) -> String {
 fn held_by(cx: &Context, flight: &Flight) -> &'static str {
     match flight.held {
         Some(HeldBy::Rule) => "rule",
-        Some(HeldBy::Delay(_)) if !cx.view.conditions.is_only_slowed(&flight.envelope) => "late",
+        Some(HeldBy::Delay(_)) if !cx.view().conditions.is_only_slowed(&flight.envelope) => "late",
         _ => "",
     }
 }

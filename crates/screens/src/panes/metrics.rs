@@ -72,14 +72,15 @@ impl Pane for MetricsPane {
 
 /// Returns all tables. Those of the messages stand beside the others if both fit.
 fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
-    let numbers = cx.view.replicas.len() + 1;
+    let numbers = cx.view().replicas.len() + 1;
     let half = columns.saturating_sub(GAP) / 2;
     let has_two = half >= NAMES + NUMBER_MIN * numbers;
     let width = if has_two { half } else { columns }.saturating_sub(NAMES) / numbers;
     let mut lines = histograms::lines(cx);
     lines.extend(clock::remark(cx).map(Line::raw));
     lines.extend([retained(cx), Line::default()]);
-    let [mut left, mut right] = groups(&cx.view).map(|groups| table(groups, width.min(NUMBER), cx));
+    let [mut left, mut right] =
+        groups(cx.view()).map(|groups| table(groups, width.min(NUMBER), cx));
     if has_two {
         left.resize(left.len().max(right.len()), Line::default());
         for (line, other) in left.iter_mut().zip(right.drain(..)) {
@@ -95,15 +96,15 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     let mut lines = figures::as_text(cx);
     lines.extend(clock::remark(cx));
-    let groups: Vec<_> = groups(&cx.view).into_iter().flatten().collect();
+    let groups: Vec<_> = groups(cx.view()).into_iter().flatten().collect();
     let rows = groups.iter().flat_map(|(_, rows)| rows);
     let digits = rows.filter_map(|(_, counts)| counts[0]).fold(0, u64::max).to_string().len();
     let mut tables = vec![Line::default()];
     tables.extend(table(groups, (digits + 2).max(NUMBER_MIN - 1), cx));
     tables.extend([Line::default()].into_iter().chain(histograms::lines(cx)));
     lines.extend(plain(&tables).lines().map(str::to_owned));
-    if cx.view.conditions.topology.is_some() {
-        lines.extend([String::new()].into_iter().chain(topology::table(&cx.view, true)));
+    if cx.view().conditions.topology.is_some() {
+        lines.extend([String::new()].into_iter().chain(topology::table(cx.view(), true)));
     }
     lines
 }
@@ -111,14 +112,14 @@ pub(crate) fn as_text(cx: &Context) -> Vec<String> {
 /// Returns how much of the run the monitor retains, and the memory that this takes.
 fn retained(cx: &Context) -> Line<'static> {
     let theme = cx.theme();
-    let log = &cx.view.log;
+    let log = &cx.view().log;
     let megabytes = |bytes: usize| format!("{}.{}", bytes / 1_000_000, bytes / 100_000 % 10);
     let amounts = format!(
         "{} of {}, {} of {}; {} of {} MB",
         log.iter().len(),
         counted(log.len(), "step"),
-        cx.view.trace.len(),
-        counted(cx.view.trace_len, "line"),
+        cx.view().trace.len(),
+        counted(cx.view().trace_len, "line"),
         megabytes(log.bytes()),
         megabytes(log.bytes_max()),
     );

@@ -57,7 +57,7 @@ impl Pane for ReplicasPane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         if !place.area.is_empty() {
-            cx.digests.sync(&cx.view, cx.timeline.switches);
+            cx.digests.sync(cx.timeline.view(), cx.timeline.switches);
         }
         self.list.selected = self.list.selected.min(cx.replicas() - 1);
         self.list.keep_in_view(cx.replicas(), place.height(HEADINGS));
@@ -107,7 +107,7 @@ impl Pane for ReplicasPane {
     /// Returns the state of the selected replica in one line.
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         let id = self.selected();
-        let replica = cx.view.replica(id);
+        let replica = cx.view().replica(id);
         let endpoint = endpoint(cx, id).unwrap_or_default();
         let up = match (&replica.unreachable, replica.up) {
             (Some(_), _) => "UNREACHABLE",
@@ -115,7 +115,7 @@ impl Pane for ReplicasPane {
             (None, false) => "DOWN",
         };
         let phases = Phase::ALL.into_iter().filter(|phase| *phase != Phase::Initial);
-        let phases = phases.filter(|phase| *phase != Phase::Executed || !cx.view.config.external);
+        let phases = phases.filter(|phase| *phase != Phase::Executed || !cx.view().config.external);
         let counts = phases.map(|phase| format!("{} {phase}", replica.in_phase(phase)));
         let inbox = cx.held.to(id);
         let timer = replica.timer.map_or_else(String::new, |(_, timer)| format!(", next {timer}"));
@@ -127,7 +127,7 @@ impl Pane for ReplicasPane {
         let mut rows = framed(frame, place, cx.theme(), "Replicas", &self.remark(cx));
         let heading = take_top(&mut rows, HEADINGS);
         let counts = "  P   A   C    X";
-        let place_title = if cx.view.conditions.topology.is_some() { "site" } else { "port" };
+        let place_title = if cx.view().conditions.topology.is_some() { "site" } else { "port" };
         let titles =
             format!("  id  {place_title} {counts} inbox {:<14} {:>7} store", "next timer", "now");
         let titles = left(&titles, usize::from(heading.width));
@@ -143,7 +143,7 @@ impl ReplicasPane {
     /// Returns the problems of the selected replica, and the receiver of proposals.
     fn remark(&self, cx: &Context) -> String {
         let selected = self.selected();
-        let replica = cx.view.replicas.get(self.list.selected);
+        let replica = cx.view().replicas.get(self.list.selected);
         let lagging = replica.and_then(|replica| replica.lagging);
         let silent = replica.map(ReplicaView::unanswering).unwrap_or_default();
         let target = cx.selection.target;
@@ -164,14 +164,14 @@ impl ReplicasPane {
 
 fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'static> {
     let theme = cx.theme();
-    let replica = cx.view.replica(id);
+    let replica = cx.view().replica(id);
     let mark = if selected { glyphs::SELECTED } else { " " };
     let here = if cx.selection.target == id { theme.strong() } else { theme.text() };
     let changed = cx.is_replica_changed(id);
     let here = if changed { theme.changed(here) } else { here };
     let name = if changed { format!("{id}*") } else { id.to_string() };
     let port = endpoint(cx, id).and_then(|endpoint| endpoint.rsplit(':').next()).unwrap_or("-");
-    let site = cx.view.conditions.topology.as_ref().map(|it| crate::text::cut(it.site(id), 5));
+    let site = cx.view().conditions.topology.as_ref().map(|it| crate::text::cut(it.site(id), 5));
     let place = site.as_deref().unwrap_or(port);
     let mut spans = vec![
         cell(mark, 2, theme.accent()),
@@ -187,14 +187,14 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
         // The only timer of a lagging replica belongs to its request for a snapshot.
         (Some(_), _) => ("LAGGING".to_owned(), theme.bad()),
         (None, Some((_, timer))) => (timer.to_string(), theme.text()),
-        (None, None) if cx.view.config.external => ("?".to_owned(), theme.dim()),
+        (None, None) if cx.view().config.external => ("?".to_owned(), theme.dim()),
         (None, None) => ("-".to_owned(), theme.dim()),
     };
     let state =
         members::state(cx, id).filter(|_| replica.unreachable.is_none() || replica.is_removed());
     let (timer, style) = state.unwrap_or((timer, style));
     spans.extend([Span::raw(" "), whole(&timer, 14, style)]);
-    let now = if cx.view.config.external { "?".to_owned() } else { clock(replica.now.0) };
+    let now = if cx.view().config.external { "?".to_owned() } else { clock(replica.now.0) };
     spans.push(number(&now, 8, theme.dim()));
     let digest = cx.digests.of(id).unwrap_or_default();
     spans.extend([Span::raw(" "), whole(&digest, 5, theme.dim())]);
@@ -203,9 +203,11 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
 
 /// Returns the address of a replica: that of its epoch, or else the configured one.
 fn endpoint(cx: &Context, id: ReplicaId) -> Option<&str> {
-    let epoch = cx.view.replica(id).membership.epoch.as_ref();
+    let epoch = cx.view().replica(id).membership.epoch.as_ref();
     let own = epoch.and_then(|it| it.members.get(id.index())).map(|it| &it.endpoint);
-    own.filter(|it| !it.is_empty()).or(cx.view.config.endpoints.get(id.index())).map(String::as_str)
+    own.filter(|it| !it.is_empty())
+        .or(cx.view().config.endpoints.get(id.index()))
+        .map(String::as_str)
 }
 
 /// Formats a replica's clock, to the millisecond if it fits.

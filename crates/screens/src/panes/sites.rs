@@ -35,9 +35,12 @@ impl Pane for SitesPane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let (theme, order) = (cx.theme(), cx.view.config.options.quorum_order);
-        let measured =
-            if cx.view.series.was_slowed() { " on the replicas' clocks" } else { ", round trips" };
+        let (theme, order) = (cx.theme(), cx.view().config.options.quorum_order);
+        let measured = if cx.view().series.was_slowed() {
+            " on the replicas' clocks"
+        } else {
+            ", round trips"
+        };
         let remark = match cx.showing().quiz() {
             Quiz::Over => format!("median commit and answer{measured}; {order} quorums"),
             Quiz::Ahead | Quiz::Open => "round trips".to_owned(),
@@ -55,7 +58,7 @@ impl Pane for SitesPane {
 
 /// Returns the table. If a leader has asked far peers and the columns suffice, it says how often.
 fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
-    let (theme, view) = (cx.theme(), &cx.view);
+    let (theme, view) = (cx.theme(), cx.view());
     let styles = std::iter::once(theme.heading()).chain(std::iter::repeat(theme.text()));
     if let Some(topology) = &view.conditions.topology
         && cx.showing().quiz() != Quiz::Over
@@ -82,11 +85,11 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 
 /// Returns the width of the pane with its frame, while it shows only the round trips.
 pub(crate) fn distances_width(cx: &Context) -> Option<u16> {
-    let topology = cx.view.conditions.topology.as_ref()?;
+    let topology = cx.view().conditions.topology.as_ref()?;
     if cx.showing().quiz() == Quiz::Over {
         return None;
     }
-    u16::try_from(text::width(distances(topology, &cx.view).first()?) + 2).ok()
+    u16::try_from(text::width(distances(topology, cx.view()).first()?) + 2).ok()
 }
 
 /// Returns only the round trips, from which a learner can predict the latencies.
@@ -120,7 +123,7 @@ fn asked_far(view: &View, topology: &Topology, leader: ReplicaId) -> (u64, u64) 
 
 /// Returns why medians are clearly above the closed form. `None` if none is.
 fn reason(cx: &Context) -> Option<&'static str> {
-    let view = &cx.view;
+    let view = cx.view();
     let topology = view.conditions.topology.as_deref()?;
     let is_above = |id: &ReplicaId| {
         let ClosedForm { fast, slow } = topology.closed_form(*id, view.quorums());

@@ -146,7 +146,7 @@ impl SpaceTimePane {
     /// Selects the instance of the selected event. The instance follows new ones while the diagram
     /// does.
     fn select_instance(&self, cx: &mut Context) {
-        if let Some(instance) = self.event_instance(&cx.view) {
+        if let Some(instance) = self.event_instance(cx.view()) {
             cx.selection.select(instance);
         }
         cx.selection.set_following(self.rows.follow);
@@ -180,7 +180,7 @@ impl SpaceTimePane {
     /// Delivers the selected message if it is in flight. Otherwise shows the description of the
     /// selected event.
     fn open(&self, cx: &mut Context) {
-        match self.rows.flight(&cx.view).map(|flight| flight.envelope.id) {
+        match self.rows.flight(cx.view()).map(|flight| flight.envelope.id) {
             Some(id) => cx.submit(ScriptCommand::Deliver(MessageSelector::Id(id))),
             None => cx.navigate(Navigation::EventDetails),
         }
@@ -253,9 +253,9 @@ impl Pane for SpaceTimePane {
         }
         let zoom = if place.size == SizeClass::Large { Zoom::Two } else { Zoom::One };
         let zoom = if self.presenting { zoom.larger() } else { zoom };
-        self.rows.sync(&cx.view, place.height(HEADINGS), zoom);
+        self.rows.sync(cx.view(), place.height(HEADINGS), zoom);
         cx.selection.event = self.selected_event();
-        let held = self.rows.flight(&cx.view).filter(|flight| flight.held.is_some());
+        let held = self.rows.flight(cx.view()).filter(|flight| flight.held.is_some());
         cx.selection.input = held.map(|flight| PendingInput::Deliver(flight.envelope.id));
     }
 
@@ -282,7 +282,7 @@ impl Pane for SpaceTimePane {
         match command {
             UiCommand::Open => Some(!self.rows.rows().is_empty()),
             UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
-                Some(cx.selection.flight(&cx.view).is_some())
+                Some(cx.selection.flight(cx.view()).is_some())
             }
             UiCommand::ShowLanes => Some(!self.rows.hidden().is_empty()),
             UiCommand::Go(_)
@@ -308,7 +308,7 @@ impl Pane for SpaceTimePane {
             Navigation::Event(entry) => {
                 // The event can be newer than the rows.
                 self.follow_switches(cx);
-                self.rows.sync_rows(&cx.view);
+                self.rows.sync_rows(cx.view());
                 self.rows.select_entry(*entry);
             }
             Navigation::Link(link) => {
@@ -339,26 +339,26 @@ impl Pane for SpaceTimePane {
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
-        cx.selection.event_item(&cx.view)
+        cx.selection.event_item(cx.view())
     }
 
     fn selected_thing(&self, cx: &Context) -> Option<Thing> {
-        let held = cx.selection.flight(&cx.view).filter(|flight| flight.held.is_some())?;
+        let held = cx.selection.flight(cx.view()).filter(|flight| flight.held.is_some())?;
         Some(Thing::Input(PendingInput::Deliver(held.envelope.id)))
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        cx.selection.event_text(&cx.view)
+        cx.selection.event_text(cx.view())
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.filter.title("Space-time");
-        let remark = self.remark(&cx.view);
+        let remark = self.remark(cx.view());
         let mut body = framed_view(frame, place, cx, [&title, &remark], self.rows.is_held());
         // The names of the lanes stay in place while the rows scroll.
         let heading = take_top(&mut body, HEADINGS);
         let (rows, focused) = (&self.rows, place.focused);
-        let diagram = Diagram { rows, cx, lanes: Lanes::of(rows, &cx.view, body), focused };
+        let diagram = Diagram { rows, cx, lanes: Lanes::of(rows, cx.view(), body), focused };
         diagram.render_heading(frame.buffer_mut(), heading);
         let (height, flights) = rows.division(usize::from(body.height));
         let events = take_top(&mut body, u16::try_from(height).unwrap_or(u16::MAX));
@@ -373,7 +373,7 @@ impl Pane for SpaceTimePane {
 
 /// Drops or duplicates the selected message, or holds all messages of its kind.
 fn change_message(command: UiCommand, cx: &mut Context) {
-    let Some(flight) = cx.selection.flight(&cx.view) else { return };
+    let Some(flight) = cx.selection.flight(cx.view()) else { return };
     let message = MessageSelector::Id(flight.envelope.id);
     let command = match command {
         UiCommand::Drop => ScriptCommand::Drop(message),

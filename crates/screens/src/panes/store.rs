@@ -64,7 +64,7 @@ impl Pane for StorePane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         if !place.area.is_empty() {
-            cx.digests.sync(&cx.view, cx.timeline.switches);
+            cx.digests.sync(cx.timeline.view(), cx.timeline.switches);
         }
         self.find_matches(cx);
         let rows = place.height(HEADINGS);
@@ -112,9 +112,9 @@ impl Pane for StorePane {
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         let key = self.keys(cx).get(self.list.selected)?;
         let values =
-            ReplicaId::all(cx.replicas()).map(|id| match cx.view.replica(id).store.get(key) {
+            ReplicaId::all(cx.replicas()).map(|id| match cx.view().replica(id).store.get(key) {
                 Some(value) => format!("  {id} {}", command::text(value)),
-                None => format!("  {id} {}", absent(cx.view.replica(id), key)),
+                None => format!("  {id} {}", absent(cx.view().replica(id), key)),
             });
         let values = values.collect::<Vec<_>>().join("\n");
         Some(format!("{}\n{values}", command::text(key.as_bytes())))
@@ -122,7 +122,7 @@ impl Pane for StorePane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
-        if cx.view.config.external {
+        if cx.view().config.external {
             let rows = framed(frame, place, theme, "Stores", "unknown");
             let lines = text::wrap(UNKNOWN, usize::from(rows.width).saturating_sub(2)).into_iter();
             let lines = lines.map(|line| Line::styled(format!(" {line}"), theme.dim()));
@@ -140,8 +140,10 @@ impl Pane for StorePane {
         let heading = take_top(&mut rows, HEADINGS);
         let mut titles = vec![cell("   key", columns.key + 3, theme.heading())];
         for id in ReplicaId::all(cx.replicas()) {
-            let outside =
-                cx.view.member_state(id).filter(|_| !cx.view.replica(id).membership.is_member());
+            let outside = cx
+                .view()
+                .member_state(id)
+                .filter(|_| !cx.view().replica(id).membership.is_member());
             let digest = outside.map(|it| it.to_string()).or(cx.digests.of(id)).unwrap_or_default();
             titles.push(cell(&format!("{id} {digest}"), columns.value, theme.heading()));
         }
@@ -185,7 +187,8 @@ fn start_of(value: &[u8], columns: usize) -> &[u8] {
 
 fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<'static> {
     let theme = cx.theme();
-    let known = cx.view.replicas.iter().filter(|it| it.knows_key(key) && it.membership.is_member());
+    let known =
+        cx.view().replicas.iter().filter(|it| it.knows_key(key) && it.membership.is_member());
     let values: Vec<Option<&Value>> = known.map(|replica| replica.store.get(key)).collect();
     let differs = values.windows(2).any(|pair| pair[0] != pair[1]);
     let mark = if selected { glyphs::SELECTED } else { " " };
@@ -198,7 +201,7 @@ fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<
     // Highlight the values that differ from the most common one.
     let count = |value: Option<&Value>| values.iter().filter(|other| **other == value).count();
     let usual = values.iter().max_by_key(|value| count(**value)).copied().flatten();
-    for replica in &cx.view.replicas {
+    for replica in &cx.view().replicas {
         let value = replica.store.get(key);
         let start = |it: &Value| command::text(start_of(it, columns.value));
         let shown = value.map_or_else(|| absent(replica, key).to_owned(), start);

@@ -52,20 +52,26 @@ struct TimedLane {
 }
 
 fn entries(cx: &Context, at: ReplicaId, id: InstanceId) -> impl Iterator<Item = &Entry> {
-    let history = cx.view.replica(at).history.get(id).into_iter().flatten();
-    history.filter_map(|entry| cx.view.log.get(*entry).map(|entry| &**entry))
+    let history = cx.view().replica(at).history.get(id).into_iter().flatten();
+    history.filter_map(|entry| cx.view().log.get(*entry).map(|entry| &**entry))
 }
 
 fn lane(cx: &Context, at: ReplicaId, id: InstanceId, proposed: Time) -> Option<TimedLane> {
     let first = entries(cx, at, id).next()?;
-    let cause = first.cause.and_then(|cause| cx.view.log.get(cause));
+    let cause = first.cause.and_then(|cause| cx.view().log.get(cause));
     let cause = cause.filter(|cause| cause.step.replica == id.replica);
     let sent = cause.map_or(Duration::ZERO, |cause| cause.step.now.since(proposed));
     let arrived = if cx.settings.cluster == ShownCluster::Own {
         first.step.now.since(proposed)
     } else {
         // The clocks of separate processes start at different times.
-        sent + cx.view.conditions.topology.as_ref()?.delay(LinkId { from: id.replica, to: at }).min
+        sent + cx
+            .view()
+            .conditions
+            .topology
+            .as_ref()?
+            .delay(LinkId { from: id.replica, to: at })
+            .min
     };
     let phases = entries(cx, at, id).filter_map(|entry| {
         let phases = entry.events().filter_map(|event| match event {
@@ -80,7 +86,7 @@ fn lane(cx: &Context, at: ReplicaId, id: InstanceId, proposed: Time) -> Option<T
 
 fn lines(cx: &Context, columns: usize) -> Option<Vec<Line<'static>>> {
     let (theme, id) = (cx.theme(), cx.selection.instance?);
-    let topology = cx.view.conditions.topology.as_ref()?;
+    let topology = cx.view().conditions.topology.as_ref()?;
     let proposed = entries(cx, id.replica, id).next()?.step.now;
     let replicas = || ReplicaId::all(cx.replicas());
     let lanes: Vec<_> =

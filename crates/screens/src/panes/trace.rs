@@ -50,14 +50,14 @@ impl Pane for TracePane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
-        self.list.scan(&cx.view, cx.timeline.switches);
-        self.list.keep_in_view(&cx.view, place.height(0));
+        self.list.scan(cx.view(), cx.timeline.switches);
+        self.list.keep_in_view(cx.view(), place.height(0));
     }
 
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.list.move_by(&cx.view, to.by(place.height(0))),
-            UiCommand::Open => match self.list.selected(&cx.view).and_then(TraceLine::instance) {
+            UiCommand::Go(to) => self.list.move_by(cx.view(), to.by(place.height(0))),
+            UiCommand::Open => match self.list.selected(cx.view()).and_then(TraceLine::instance) {
                 Some(instance) => cx.selection.select(instance),
                 None => cx.notify("this line has no single instance", Severity::Plain),
             },
@@ -69,23 +69,23 @@ impl Pane for TracePane {
     fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
         match command {
             UiCommand::Go(_) => Some(true),
-            UiCommand::Open => Some(self.list.selected(&cx.view).is_some()),
+            UiCommand::Open => Some(self.list.selected(cx.view()).is_some()),
             _ => None,
         }
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
-        let index = self.list.place(&cx.view).offset + place.row_at(at, 0)?;
-        let line = self.list.line(&cx.view, index).map(|line| line.n)?;
-        self.list.select(&cx.view, index);
+        let index = self.list.place(cx.view()).offset + place.row_at(at, 0)?;
+        let line = self.list.line(cx.view(), index).map(|line| line.n)?;
+        self.list.select(cx.view(), index);
         usize::try_from(line).ok()
     }
 
     fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
         match to {
             Navigation::Event(entry) => {
-                self.list.scan(&cx.view, cx.timeline.switches);
-                self.list.select_entry(&cx.view, *entry);
+                self.list.scan(cx.view(), cx.timeline.switches);
+                self.list.select_entry(cx.view(), *entry);
             }
             Navigation::LastStep | Navigation::Continue => self.list.release(),
             _ => {}
@@ -105,26 +105,26 @@ impl Pane for TracePane {
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
-        let line = self.list.selected(&cx.view);
+        let line = self.list.selected(cx.view());
         let (replica, entry) = (line.map(TraceLine::replica), line.map(|line| line.entry.id));
         FocusedItem { replica, entry, previews: false }
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        self.list.selected(&cx.view).map(ToString::to_string)
+        self.list.selected(cx.view()).map(ToString::to_string)
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.list.filter.title("Trace");
         let rows = framed_view(frame, place, cx, [&title, &self.remark(cx)], !self.list.follow);
-        if cx.view.trace_len == 0 {
+        if cx.view().trace_len == 0 {
             return render_empty(frame, rows, cx);
         }
-        let position = self.list.place(&cx.view);
-        let seen = (position.offset..self.list.len(&cx.view)).take(usize::from(rows.height));
+        let position = self.list.place(cx.view());
+        let seen = (position.offset..self.list.len(cx.view())).take(usize::from(rows.height));
         let lines = seen.filter_map(|index| {
-            let line = self.list.line(&cx.view, index)?;
-            let before = index.checked_sub(1).and_then(|before| self.list.line(&cx.view, before));
+            let line = self.list.line(cx.view(), index)?;
+            let before = index.checked_sub(1).and_then(|before| self.list.line(cx.view(), before));
             let first = index == position.offset
                 || before.is_none_or(|before| before.entry.id != line.entry.id);
             let focused = index == position.selected && place.focused;
@@ -137,13 +137,13 @@ impl Pane for TracePane {
 impl TracePane {
     /// Returns the number of lines.
     fn remark(&self, cx: &Context) -> String {
-        let count = self.list.len(&cx.view);
+        let count = self.list.len(cx.view());
         let mut remark = if self.list.is_filtered() {
-            format!("{count} of {}", counted(cx.view.trace.len(), "line"))
+            format!("{count} of {}", counted(cx.view().trace.len(), "line"))
         } else {
             counted(count, "line")
         };
-        let truncated = cx.view.trace_truncated();
+        let truncated = cx.view().trace_truncated();
         if truncated > 0 {
             remark = format!("{remark}, {truncated} truncated");
         }
@@ -178,7 +178,7 @@ fn row(
     // Only the first visible line of a step shows its number.
     let number = format!("#{}", line.entry.id);
     let shown = if first { number.as_str() } else { "" };
-    let numbers = text::width(&format!("#{} ", cx.view.log.len())).max(6);
+    let numbers = text::width(&format!("#{} ", cx.view().log.len())).max(6);
     let room = columns.saturating_sub(text::width(mark) + numbers);
     let spans = vec![
         whole(mark, 1, theme.accent()),
@@ -208,8 +208,8 @@ fn fitted(cx: &Context, line: &TraceLine, columns: usize) -> String {
     if shortened.contains(&listed) {
         return shortened;
     }
-    let is_same = || message.is_some_and(|message| dependencies::is_same_reply(&cx.view, message));
-    let change = match dependencies::added(&cx.view, id, &attributes.deps) {
+    let is_same = || message.is_some_and(|message| dependencies::is_same_reply(cx.view(), message));
+    let change = match dependencies::added(cx.view(), id, &attributes.deps) {
         Some(added) => format!("deps {added}"),
         None if is_same() => "same deps".to_owned(),
         None => return shortened,

@@ -101,7 +101,7 @@ impl Course {
 
     fn of_challenge(&mut self, active: &ActiveChallenge, cx: &Context) -> Vec<String> {
         let challenge = active.challenge();
-        let now = (cx.timeline.switches, cx.view.log.len());
+        let now = (cx.timeline.switches, cx.view().log.len());
         let next =
             Self::Challenge { name: active.name.clone(), hints: active.hints, position: now };
         let mut lines = Vec::new();
@@ -125,7 +125,7 @@ impl Course {
             return lines;
         }
         let first = active.first_move();
-        if active.shows_solution() && cx.view.log.len() == first {
+        if active.shows_solution() && cx.view().log.len() == first {
             lines.push(format!("Solution: {}", plain(&challenge.explanation())));
             lines.extend(steps(active.solution.view(), first));
         }

@@ -3,12 +3,13 @@
 use std::mem;
 use std::time::Duration;
 
-use crate::context::proposals::{Progress, Proposal, Proposals};
+use crate::context::observed::Observed;
 use crate::context::reach;
+use epaxos_core::control::proposals::{Proposal, Stage};
 use epaxos_core::explain::waits_for;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::service::Order;
 
 /// What a turn waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,19 +25,20 @@ pub(super) enum Wait {
 pub(super) struct Turn {
     /// The time since the last command or answer. `None` when the turn is over.
     waited: Option<Duration>,
+    /// The last submission that a turn has waited for in vain, if only proposals have followed.
+    overdue: u64,
 }
 
 impl Turn {
     /// Begins the turn of a command that goes to the cluster.
-    pub(crate) fn begin(&mut self, command: &ScriptCommand, proposals: &mut Proposals) {
-        if command.is_read_only() {
-            return;
+    pub(crate) fn begin(&mut self, order: &Order) {
+        match order {
+            Order::Command(command) if command.is_read_only() => return,
+            Order::Command(command) if command.proposes() => {}
+            // It may have removed the obstacle.
+            _ => self.overdue = 0,
         }
         self.restart();
-        // Any other command than a proposal may have removed the obstacle.
-        if !command.proposes() {
-            proposals.set_overdue(false);
-        }
     }
 
     pub(crate) fn restart(&mut self) {
@@ -51,9 +53,9 @@ impl Turn {
     }
 
     /// Ends the turn if nothing is left to wait for, or if its time is up.
-    pub(crate) fn check(&mut self, proposals: &mut Proposals, view: &View, wait: Wait) {
+    pub(crate) fn check(&mut self, live: &Observed, wait: Wait) {
         let Some(waited) = self.waited else { return };
-        let conditions = &view.conditions;
+        let conditions = &live.view.conditions;
         // A later line may have to release what a rule holds.
         let limit = if conditions.holds.is_empty() { PATIENCE } else { MOMENT };
         let limit = match wait {
@@ -62,12 +64,10 @@ impl Turn {
         };
         if waited >= limit {
             if wait == Wait::Result {
-                proposals.set_overdue(true);
+                self.overdue = live.proposals.submissions();
             }
             self.waited = None;
-        } else if !proposals.lacks_step()
-            && !expects_messages(view, wait)
-            && !expects_answers(proposals, view, wait)
+        } else if !expects_messages(&live.view, wait) && !expects_answers(live, self.overdue, wait)
         {
             self.waited = None;
         }
@@ -86,21 +86,22 @@ fn expects_messages(view: &View, wait: Wait) -> bool {
     is_moving && view.load.is_none()
 }
 
-fn expects_answers(proposals: &Proposals, view: &View, wait: Wait) -> bool {
+fn expects_answers(Observed { proposals, view, .. }: &Observed, overdue: u64, wait: Wait) -> bool {
     let is_hindered = view.conditions.paused || wait == Wait::Moment && !view.conditions.is_open();
     let can_commit = reach::with_majority(view);
-    proposals.open().any(|proposal| match proposal.progress {
-        Progress::Replied => true,
-        Progress::Overdue => false,
+    proposals.open().any(|(_, proposal)| match proposal.stage {
+        _ if proposal.submission <= overdue => false,
+        Stage::Sent | Stage::Replied => true,
         // The call to a crashed leader is about to fail.
-        Progress::Open if !view.replica(proposal.leader).up => true,
-        Progress::Open => !is_hindered && can_commit.contains(proposal.leader),
+        Stage::Received if !view.replica(proposal.leader).up => true,
+        Stage::Received => !is_hindered && can_commit.contains(proposal.leader),
     })
 }
 
 /// Names the oldest proposal without an answer, with the reason, and counts the others.
-pub(super) fn describe_open(proposals: &Proposals, view: &View) -> Option<String> {
-    let (request, Proposal { leader, operation, .. }, count) = proposals.oldest()?;
+pub(super) fn describe_open(Observed { proposals, view, .. }: &Observed) -> Option<String> {
+    let (request, Proposal { leader, operation, .. }) =
+        proposals.open().min_by_key(|(_, proposal)| proposal.submission)?;
     let reason = if view.conditions.paused {
         Some("the cluster is paused".to_owned())
     } else if reach::with_majority(view).contains(*leader) {
@@ -109,7 +110,7 @@ pub(super) fn describe_open(proposals: &Proposals, view: &View) -> Option<String
         Some(format!("{leader} reaches no majority"))
     };
     let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
-    let others = match count - 1 {
+    let others = match proposals.open().len() - 1 {
         0 => String::new(),
         count => format!(" and {}", counted(count, "later proposal")),
     };

@@ -16,11 +16,12 @@ use epaxos_protocol::instance::Phase;
 pub(super) fn as_text(action: &Action, cx: &Context) -> Option<Vec<String>> {
     Some(match action {
         Action::Key(UiCommand::Show(Screen::Overview)) => {
-            [logs(&cx.view), graph(cx), trace(&cx.view), metrics::as_text(cx)].join(&String::new())
+            [logs(cx.view()), graph(cx), trace(cx.view()), metrics::as_text(cx)]
+                .join(&String::new())
         }
-        Action::Enlarge(PaneId::Logs) => logs(&cx.view),
+        Action::Enlarge(PaneId::Logs) => logs(cx.view()),
         Action::Key(UiCommand::Show(Screen::Graph)) | Action::Enlarge(PaneId::Graph) => graph(cx),
-        Action::Enlarge(PaneId::Trace) => trace(&cx.view),
+        Action::Enlarge(PaneId::Trace) => trace(cx.view()),
         Action::Key(UiCommand::Show(Screen::Metrics)) | Action::Enlarge(PaneId::Counters) => {
             metrics::as_text(cx)
         }
@@ -56,13 +57,13 @@ fn logs(view: &View) -> Vec<String> {
 
 fn graph(cx: &Context) -> Vec<String> {
     let executor = cx.selection.order_observer();
-    let order = InstanceOrder::new(&cx.view, cx.selection.observer, executor, None);
+    let order = InstanceOrder::new(cx.view(), cx.selection.observer, executor, None);
     let mut lines = vec![match order.count() {
         0 if order.truncated() == 0 => "Dependency graph: no instances".to_owned(),
-        _ if cx.view.config.external => "Dependency graph:".to_owned(),
+        _ if cx.view().config.external => "Dependency graph:".to_owned(),
         _ => format!("Dependency graph, in the execution order of {executor}:"),
     }];
-    lines.extend(earlier(cx.view.replica(executor), order.truncated()));
+    lines.extend(earlier(cx.view().replica(executor), order.truncated()));
     lines.extend((order.executed().start..order.count()).map(|position| node(&order, position)));
     let listed = (order.count() - order.executed().end) as u64;
     lines.extend(left_out(order.waiting_total.saturating_sub(listed), "waiting instance"));

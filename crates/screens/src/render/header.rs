@@ -35,13 +35,13 @@ use epaxos_protocol::rules::removed::RemovedRule;
 pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
-    let is_first_screen = cx.view.log.is_empty() && welcome::is_due(cx);
+    let is_first_screen = cx.view().log.is_empty() && welcome::is_due(cx);
     let has_name = is_first_screen || (wide && !cx.front_end().is_in_browser());
     let name = if has_name { " epaxos-tui " } else { "" };
-    let size = format!(" {}", counted(cx.view.quorums().replicas(), "replica"));
+    let size = format!(" {}", counted(cx.view().quorums().replicas(), "replica"));
     let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
     // This stands first, where no other fact can push it out.
-    if let Some(removed) = RemovedRule::of(cx.view.config.options.rules) {
+    if let Some(removed) = RemovedRule::of(cx.view().config.options.rules) {
         spans.push(Span::styled(
             format!("  RULE OFF: {removed}"),
             theme.bad().patch(theme.strong()),
@@ -57,12 +57,12 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
 
 /// Returns how the cluster moves. `None` at a position that the user only looks at.
 fn motion(cx: &Context) -> Option<String> {
-    let slow = cx.view.conditions.slow;
+    let slow = cx.view().conditions.slow;
     if cx.playback.on {
         Some(format!("{} PLAY {}", glyphs::RUNNING, cx.playback.rate_names(cx.showing())[0]))
     } else if cx.stands_still() {
         let is_at_end = cx.showing().is_live() || cx.player().is_speed_of_cluster();
-        (is_at_end && cx.view.conditions.paused).then(|| format!("{} PAUSED", glyphs::PAUSED))
+        (is_at_end && cx.view().conditions.paused).then(|| format!("{} PAUSED", glyphs::PAUSED))
     } else if slow.is_off() {
         Some(format!("{} RUN", glyphs::RUNNING))
     } else {
@@ -154,12 +154,12 @@ fn checks(cx: &Context, wide: bool) -> (String, Style) {
         let rule = test.rule.as_ref().map(|rule| format!("FAILED: {rule}"));
         return (rule.unwrap_or_else(|| "TEST FAILED".to_owned()), theme.bad());
     }
-    if let Some(violation) = cx.checks.violations().first() {
+    if let Some(violation) = cx.checks().violations().first() {
         return (format!("{} BROKEN", violation.property), theme.bad());
     }
-    match cx.checks.checked() {
+    match cx.checks().checked() {
         None => ("checks ok".to_owned(), theme.text()),
-        Some(0) if cx.checks.is_partial() => ("decisions ok".to_owned(), theme.text()),
+        Some(0) if cx.checks().is_partial() => ("decisions ok".to_owned(), theme.text()),
         // A look back checks the run from its start, which takes too long for so many steps.
         Some(0) if !cx.showing().is_live() && wide => {
             ("too many steps to check here".to_owned(), theme.notable())
@@ -197,14 +197,12 @@ fn place(cx: &Context, wide: bool) -> Option<String> {
 
 /// Returns the facts to show before the result of the checks.
 fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
-    let (theme, view) = (cx.theme(), &cx.view);
+    let (theme, view) = (cx.theme(), cx.view());
     let mut facts = Vec::from_iter(epoch(cx));
     let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
     let setting = |text: &str| HeaderFact::new(Rank::Condition, text, theme.strong());
-    if let Some((command, waiting)) = cx.requests.busy_with() {
-        let others = if waiting > 0 { format!(", {waiting} waiting") } else { String::new() };
-        facts.push(notable(format!("busy: {command}{others}")));
-    }
+    let activity = cx.requests().activity();
+    facts.extend(activity.or_else(|| cx.timeline.live_or_shown().requests.activity()).map(notable));
     facts.extend(view.config.external.then(|| setting("INFERRED")));
     let steps = if cx.showing().is_live() {
         counted(view.log.len(), "step")
@@ -267,7 +265,7 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
 
 /// Returns what the state of the cluster does not say about its slow motion.
 fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
-    let (theme, slow, mut facts) = (cx.theme(), cx.view.conditions.slow, Vec::new());
+    let (theme, slow, mut facts) = (cx.theme(), cx.view().conditions.slow, Vec::new());
     if cx.player().is_speed_of_cluster() && cx.stands_still() && !slow.is_off() {
         facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.text()));
     }
@@ -283,8 +281,8 @@ fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
 
 /// Returns the epoch and the phase of its change. `None` for a cluster that has never begun one.
 fn epoch(cx: &Context) -> Option<HeaderFact> {
-    let number = cx.view.epoch_number();
-    let text = match cx.view.change_phase() {
+    let number = cx.view().epoch_number();
+    let text = match cx.view().change_phase() {
         None if number == 0 => return None,
         None => format!("epoch {number}"),
         Some(phase) => format!("epoch {number} {}", phase.to_string().to_uppercase()),
@@ -297,9 +295,9 @@ fn newcomers(cx: &Context) -> impl Iterator<Item = HeaderFact> {
     [MemberState::Joining, MemberState::Fetching, MemberState::Outdated].into_iter().filter_map(
         |state| {
             let has = |id: &ReplicaId| {
-                cx.view.replica(*id).is_available() && cx.view.member_state(*id) == Some(state)
+                cx.view().replica(*id).is_available() && cx.view().member_state(*id) == Some(state)
             };
-            let those: ReplicaSet = cx.view.ids().filter(has).collect();
+            let those: ReplicaSet = cx.view().ids().filter(has).collect();
             let (word, style) = members::state(cx, those.iter().next()?)?;
             Some(HeaderFact::new(Rank::Fault, format!("{} {word}", listed(those)), style))
         },
@@ -308,7 +306,7 @@ fn newcomers(cx: &Context) -> impl Iterator<Item = HeaderFact> {
 
 /// Returns the facts to show after the result of the checks: counters and the sizes of quorums.
 fn counts(cx: &Context) -> Vec<HeaderFact> {
-    let (theme, view) = (cx.theme(), &cx.view);
+    let (theme, view) = (cx.theme(), cx.view());
     let mut facts = vec![paths(cx)];
     let detail = |text: String| HeaderFact::new(Rank::Detail, text, theme.dim());
     let truncated = view
@@ -334,11 +332,11 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
 /// Returns the numbers of instances by path. No form leaves out a path that an instance has taken.
 fn paths(cx: &Context) -> HeaderFact {
     let count = |pick: fn(&Counters) -> u64| -> u64 {
-        cx.view.replicas.iter().map(|replica| pick(&replica.counters)).sum()
+        cx.view().replicas.iter().map(|replica| pick(&replica.counters)).sum()
     };
     let fast = count(|counters| counters.fasts);
     let slow = count(|counters| counters.slows);
-    let recovered = cx.view.recovered;
+    let recovered = cx.view().recovered;
     let style = cx.theme().text();
     if recovered == 0 {
         let both = format!("fast {fast} slow {slow}");
@@ -354,12 +352,12 @@ fn paths(cx: &Context) -> HeaderFact {
 /// Returns the faults of replicas.
 fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
     let those = |has: fn(&ReplicaView) -> bool| -> ReplicaSet {
-        let needed = cx.view.ids().filter(|id| {
-            let replica = cx.view.replica(*id);
-            id.index() < cx.view.quorums().replicas()
-                || replica.membership.is_member() && cx.view.change_phase().is_some()
+        let needed = cx.view().ids().filter(|id| {
+            let replica = cx.view().replica(*id);
+            id.index() < cx.view().quorums().replicas()
+                || replica.membership.is_member() && cx.view().change_phase().is_some()
         });
-        needed.filter(|id| has(cx.view.replica(*id))).collect()
+        needed.filter(|id| has(cx.view().replica(*id))).collect()
     };
     let states = [
         (those(|it| it.lagging.is_some()), "LAGGING"),
@@ -383,11 +381,11 @@ fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
 
 /// Returns the faults of replicas and links.
 fn faults(cx: &Context) -> Vec<HeaderFact> {
-    let (theme, conditions) = (cx.theme(), &cx.view.conditions);
+    let (theme, conditions) = (cx.theme(), &cx.view().conditions);
     let bad = |text: String| HeaderFact::new(Rank::Fault, text, theme.bad());
     let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
     let mut faults = replica_faults(cx);
-    let has_majority = !reach::with_majority(&cx.view).is_empty();
+    let has_majority = !reach::with_majority(cx.view()).is_empty();
     faults.splice(0..0, (!has_majority).then(|| bad("NO MAJORITY".to_owned())));
     faults.extend(cuts(cx));
     faults.extend(share(&conditions.loss, "lost").map(bad));
@@ -413,18 +411,18 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
 /// Returns the sides of a partition, and the cut links that do not belong to it.
 fn cuts(cx: &Context) -> Vec<HeaderFact> {
     let bad = |text: String| HeaderFact::new(Rank::Fault, text, cx.theme().bad());
-    let (sides, mut facts) = (reach::sides(&cx.view), Vec::new());
+    let (sides, mut facts) = (reach::sides(cx.view()), Vec::new());
     if !sides.is_empty() {
         let named = sides.iter().map(|side| spaced(*side)).collect::<Vec<_>>().join(" | ");
         let mut fact = bad("PARTITION".to_owned()).or(named.clone());
-        let strong = reach::with_majority(&cx.view);
+        let strong = reach::with_majority(cx.view());
         if let Some(side) = sides.iter().find(|side| !(**side & strong).is_empty()) {
             fact = fact.or(format!("{named}: majority at {}", spaced(*side)));
         }
         facts.push(fact);
     }
     let side = |id| sides.iter().position(|side| side.contains(id));
-    let cuts = cx.view.conditions.cuts.iter().filter(|it| side(it.from) == side(it.to));
+    let cuts = cx.view().conditions.cuts.iter().filter(|it| side(it.from) == side(it.to));
     match cuts.collect::<Vec<_>>()[..] {
         [] => {}
         [link] => facts.push(bad(format!("{link} cut"))),
@@ -437,9 +435,9 @@ fn cuts(cx: &Context) -> Vec<HeaderFact> {
 /// omits what the header explains already: replicas that are down, outside the epoch, or on another side.
 fn silences(cx: &Context) -> Vec<(ReplicaSet, ReplicaSet)> {
     let mut groups: Vec<(ReplicaSet, ReplicaSet)> = Vec::new();
-    let sides = reach::sides(&cx.view);
-    for leader in cx.view.ids() {
-        let replica = cx.view.replica(leader);
+    let sides = reach::sides(cx.view());
+    for leader in cx.view().ids() {
+        let replica = cx.view().replica(leader);
         let is_news = |id: &ReplicaId| {
             members::should_answer(cx, *id)
                 && sides.iter().all(|it| it.contains(leader) == it.contains(*id))

@@ -144,12 +144,12 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
 /// Returns the hint of a binding, if its command has an effect now, and one of its keys executes it.
 fn hint(app: &App, binding: &Binding, route: &KeyRoute) -> Option<Offer> {
     let (cx, command) = (&app.context, binding.command);
-    let is_cut = || cx.view.conditions.cuts.contains(&app.screens.panes.faults.link_cell);
+    let is_cut = || cx.view().conditions.cuts.contains(&app.screens.panes.faults.link_cell);
     let words = match command {
         UiCommand::Present if cx.settings.presenting => "leave stage",
         _ if binding.hint.is_empty() => return None,
         UiCommand::Zoom if app.screens.zoomed => return None,
-        UiCommand::Open if cx.selection.flight(&cx.view).is_some() => "deliver",
+        UiCommand::Open if cx.selection.flight(cx.view()).is_some() => "deliver",
         UiCommand::Back if app.overlay.is_some() => "close",
         UiCommand::Cut if is_cut() => "uncut",
         UiCommand::Now if cx.way_back == Some(WayBack::Recording) => "back to the recording",

@@ -22,7 +22,7 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
     let mut rows = area.inner(Margin::new(1, 0));
     let is_challenge = app.screens.shows_challenge(cx);
     if app.screens.shown != Screen::Overview && !is_challenge {
-        let last = cx.view.log.iter().next_back().filter(|_| cx.subject.story().is_none());
+        let last = cx.view().log.iter().next_back().filter(|_| cx.subject.story().is_none());
         let title = last.map(|entry| format!(" #{} ", entry.id)).unwrap_or_default();
         frame.render_widget(Block::bordered().border_style(cx.theme().accent()).title(title), area);
         rows = inner(area);
@@ -89,7 +89,7 @@ fn notice(cx: &Context) -> Option<String> {
     if cx.is_stepping() {
         return preview;
     }
-    let change = cx.view.change_phase().map(|phase| match phase {
+    let change = cx.view().change_phase().map(|phase| match phase {
         ChangePhase::Sealing => "The members change: they seal their logs, and agree on the cut.",
         ChangePhase::Draining => "The members change: they execute everything inside the cut.",
         ChangePhase::Starting => "The members change: the new ones start the next epoch.",
@@ -111,8 +111,8 @@ fn render_story(frame: &mut Frame, area: Rect, story: &Story, cx: &Context) {
 }
 
 fn last_step(cx: &Context) -> String {
-    let last = cx.view.log.iter().next_back();
-    last.map_or_else(|| "Nothing has happened yet.".to_owned(), |entry| sentence(&cx.view, entry))
+    let last = cx.view().log.iter().next_back();
+    last.map_or_else(|| "Nothing has happened yet.".to_owned(), |entry| sentence(cx.view(), entry))
 }
 
 fn render_step(frame: &mut Frame, area: Rect, cx: &Context) {

@@ -139,7 +139,7 @@ pub(crate) fn command_at(at: Position, app: &App) -> Option<UiCommand> {
 }
 
 fn speed(cx: &Context, columns: usize) -> String {
-    let slow = cx.view.conditions.slow;
+    let slow = cx.view().conditions.slow;
     let [long, short] = if !cx.player().is_speed_of_cluster() {
         cx.playback.rate_names(cx.showing())
     } else if slow.is_off() {

@@ -116,12 +116,12 @@ pub(crate) fn suggestion(app: &App) -> String {
     let sentence = match app.mode {
         Mode::Filter(_) => "kind= from= to= key= path= replica= instance= since=#40 !not word",
         _ if cx.demo.is_some() => "",
-        _ if cx.failed_test.is_some() && shows_only_messages(&cx.view) => {
+        _ if cx.failed_test.is_some() && shows_only_messages(cx.view()) => {
             "type space-time to see the messages"
         }
         _ if cx.is_read_only()
             || cx.failed_test.is_some()
-            || cx.view.config.external && !cx.showing().is_live() =>
+            || cx.view().config.external && !cx.showing().is_live() =>
         {
             "ask a question, such as why R0.0 or status"
         }

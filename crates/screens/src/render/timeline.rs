@@ -79,7 +79,7 @@ fn cells(cx: &Context, width: usize) -> Vec<TimelineCell> {
     let theme = cx.theme();
     let (_, at) = cx.timeline.position();
     let past = !cx.showing().is_live();
-    let at = if past { at } else { cx.view.log.len() };
+    let at = if past { at } else { cx.view().log.len() };
     let end = if past { cx.timeline.branch().len() } else { at };
     let mut left = width.saturating_sub(2);
     // A third of the line is for the steps after the current position, if any.
@@ -115,7 +115,7 @@ fn cells(cx: &Context, width: usize) -> Vec<TimelineCell> {
 fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
     let theme = cx.theme();
     let (branch, _) = cx.timeline.position();
-    let (words, style) = if let Some(entry) = cx.view.log.get(number) {
+    let (words, style) = if let Some(entry) = cx.view().log.get(number) {
         describe(cx, entry)
     } else {
         let step = cx.timeline.run_tree.step(branch, number);
@@ -143,7 +143,7 @@ fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String
         | ReplayInput::Duplicate(..) => return None,
         ReplayInput::Propose(commands) => return Some(proposal(commands)),
         // Another implementation has sent something, for a reason that is not visible.
-        ReplayInput::Wake if cx.view.config.external => return None,
+        ReplayInput::Wake if cx.view().config.external => return None,
         ReplayInput::Wake => "timer",
         ReplayInput::Crash | ReplayInput::Panic(_) | ReplayInput::Failed(_) => "crash",
         ReplayInput::Restart => "restart",

@@ -9,7 +9,7 @@ use crate::shell::row::{Row, When};
 use crate::shell::table::TOPICS;
 use crate::text;
 use epaxos_core::script::command::ScriptCommand;
-use epaxos_core::script::session;
+use epaxos_core::script::inspection;
 
 /// A line to type, and its effect.
 type Example = (&'static str, &'static str);
@@ -115,7 +115,7 @@ pub(crate) fn about(
     } else {
         // A whole line asks about its command.
         let line = Line::parse(name)?;
-        line.map_or_else(|| session::help(Some(name)), |line| Ok(of_row(line.row, keys)))
+        line.map_or_else(|| inspection::help(Some(name)), |line| Ok(of_row(line.row, keys)))
     }
 }
 

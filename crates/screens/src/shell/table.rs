@@ -128,7 +128,7 @@ const BREAKPOINTS: &[Row] = &[
         .reads("find path=slow", |line| Ok(Action::Time(Time::Find(line.goal()?))))
         .tab(tab::goal),
     on_screen("cancel")
-        .about("", "Stop the search of find, or the run of until")
+        .about("", "Stop a long command, such as burst, sleep, find or until")
         .means(|| Action::Time(Time::Cancel)),
 ];
 

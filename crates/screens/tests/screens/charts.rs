@@ -68,7 +68,7 @@ fn the_numbers_of_a_batch_name_their_units() {
     for zero in ["slow", "Accept ", "blips", "ignored"] {
         assert!(!text.contains(&format!("\n {zero}")), "{zero}\n{text}");
     }
-    let own = &mut user.app.context.view.replicas[0].counters;
+    let own = &mut user.app.context.view_mut().replicas[0].counters;
     [own.repeated, own.slows, own.graph_edges, own.blips, own.noops, own.truncated] = [1; 6];
     [own.snapshots_installed, own.recoveries, own.timers] = [1; 3];
     [own.dropped, own.duplicated, own.lost, own.skipped] = [1; 4];

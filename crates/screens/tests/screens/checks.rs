@@ -106,7 +106,7 @@ fn the_first_violation_opens_the_checks_screen() {
 #[test]
 fn slow_checks_run_periodically() {
     let mut user = User::conflict((120, 40));
-    let status = |user: &User| user.app.context.checks.status(Property::Linearizability);
+    let status = |user: &User| user.app.context.checks().status(Property::Linearizability);
     assert_eq!(status(&user), PropertyStatus::Unknown);
     user.send(ScreenEvent::Tick(Duration::from_secs(1)));
     assert_eq!(status(&user), PropertyStatus::Holds);

@@ -30,7 +30,8 @@ fn an_answer_names_its_command_wherever_it_arrives_among_the_steps() {
         [("put y 5 @R3", "put y 5 = ok"), ("batch 'put a 1' 'get a'", "get a = 1")]
     {
         let count = submit(line).1.len();
-        for position in [0, 1, count / 2] {
+        // The cluster reports the submission before it sends anything.
+        for position in [1, 2, count / 2] {
             let (mut user, reports) = submit(line);
             let (answers, mut reports): (Vec<_>, Vec<_>) =
                 reports.into_iter().partition(|report| matches!(report, Report::Answer(_)));
@@ -48,7 +49,7 @@ fn an_answer_names_its_command_wherever_it_arrives_among_the_steps() {
 fn an_answer_whose_step_was_skipped_is_not_lost() {
     let (mut user, mut reports) = submit("get y");
     reports.retain(|report| !matches!(report, Report::Event(_)));
-    reports.reverse();
+    reports[1..].reverse();
     user.send(ScreenEvent::Reports(reports));
     assert!(user.text().contains("get y = not found"), "{}", user.text());
 }

@@ -33,7 +33,7 @@ fn a_found_schedule_becomes_a_branch() {
     command(&mut user, "find component>1");
     command(&mut user, "cancel");
     let screen = command(&mut user, "cancel");
-    assert!(screen.contains("no search is running"), "{screen}");
+    assert!(screen.contains("nothing is running"), "{screen}");
     let screen = command(&mut user, "find phase(R7.0)=noop");
     assert!(screen.contains("unknown replica R7"), "{screen}");
     let screen = command(&mut user, "find path=scenic");
@@ -235,13 +235,13 @@ fn until_violation_pauses_the_live_cluster() {
             cluster.run(&["hold kind=RecoverReply", "run"]);
         }
         let mut user = User::with(cluster, LARGE);
-        assert!(user.app.context.checks.violations().is_empty());
+        assert!(user.app.context.checks().violations().is_empty());
         command(&mut user, "until violation");
         if !paused {
-            assert!(user.app.context.checks.violations().is_empty());
+            assert!(user.app.context.checks().violations().is_empty());
             command(&mut user, "release kind=RecoverReply");
         }
-        let wrong = user.app.context.checks.violations().first().expect("a violation").at;
+        let wrong = user.app.context.checks().violations().first().expect("a violation").at;
         let (message, _) = user.app.context.feedback.message.clone().expect("a message");
         assert_eq!(message, format!("violation at #{}", wrong - 1));
         assert!(user.cluster.view().conditions.paused);

@@ -48,8 +48,9 @@ fn the_graph_and_the_logs_agree_with_the_trace() {
 /// Chooses a screen, an observer and a selection.
 fn look_around(run: &mut RandomRun, logs: &[TracedLog]) {
     let RandomRun { user, random, .. } = run;
-    let (view, selection) = (&user.app.context.view, &mut user.app.context.selection);
-    selection.observer = view.ids().nth(random.usize(..4 * logs.len()));
+    let observer = user.view().ids().nth(random.usize(..4 * logs.len()));
+    let selection = &mut user.app.context.selection;
+    selection.observer = observer;
     let log = &logs[random.usize(..logs.len())];
     let previous = log.previous.iter().flat_map(|it| it.instances.keys());
     match random.choice(log.instances.keys().chain(previous).collect::<Vec<_>>()) {

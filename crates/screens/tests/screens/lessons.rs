@@ -73,7 +73,7 @@ fn every_lesson_can_be_completed_and_reversed() {
         assert!(user.view().log.len() < end || end == 0);
         // The lesson keeps the answers.
         assert_shows(&user, &format!("score {questions} of {questions}"));
-        assert!(user.app.context.checks.violations().is_empty(), "{}", source.name);
+        assert!(user.app.context.checks().violations().is_empty(), "{}", source.name);
     }
 }
 

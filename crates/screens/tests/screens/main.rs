@@ -34,6 +34,7 @@ mod leaving;
 mod lesson_films;
 mod lessons;
 mod load;
+mod long_commands;
 mod members;
 mod metrics;
 #[allow(dead_code, reason = "the screens need one mutation")]
@@ -69,6 +70,7 @@ mod switching;
 mod times;
 mod traced_logs;
 mod transactions;
+mod transcripts;
 mod traps;
 mod true_lines;
 mod true_story;

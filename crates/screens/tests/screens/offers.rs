@@ -151,7 +151,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "hide lane" => text.contains("without R"),
         "heal all" => conditions.cuts.is_empty(),
         "both" => conditions.cuts.contains(&link) == conditions.cuts.contains(&link.reversed()),
-        "lose" | "lose more" => conditions.loss.of(link) > old.view.conditions.loss.of(link),
+        "lose" | "lose more" => conditions.loss.of(link) > old.view().conditions.loss.of(link),
         "delay" | "delay more" => !conditions.link_delays.of(link).is_none(),
         "dup" | "duplicate more" => conditions.duplicates.of(link) > 0,
         "load 3/s conflict=80" => after.view().load.is_some(),

@@ -269,6 +269,6 @@ fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
         user.type_in("put");
         assert_eq!(user.app.prompt.text(), "put");
         assert!(user.view().replicas.iter().all(|it| it.up) && user.view().conditions.is_open());
-        assert!(user.view().load.is_none() && user.app.context.checks.violations().is_empty());
+        assert!(user.view().load.is_none() && user.app.context.checks().violations().is_empty());
     }
 }

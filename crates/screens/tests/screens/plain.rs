@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use epaxos_core::control::request::Report;
 use epaxos_core::lesson::Lesson;
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::ScriptRequest;
 use epaxos_screens::{App, MonitorSettings, PlainMonitor, Theme, key_bindings};
 use epaxos_screens::{UiEffect, Wins};
 
@@ -50,6 +50,15 @@ impl Lines {
             said.extend(self.monitor.take_lines());
         }
         said.join("\n")
+    }
+
+    /// Returns the errors and warnings since the last call.
+    pub fn complaints(&mut self) -> Vec<String> {
+        self.monitor.take_complaints()
+    }
+
+    pub fn finish(self) -> App {
+        self.monitor.finish().0
     }
 
     fn wait(&mut self) {
@@ -139,7 +148,7 @@ fn an_answer_names_its_command_although_its_step_is_late_or_skipped() {
         monitor.enter(Some(line));
         let mut reports = cluster.serve(&requests(&mut monitor)[0]);
         reports.retain(|report| has_steps || !matches!(report, Report::Event(_)));
-        reports.sort_by_key(|report| !matches!(report, Report::Answer(_)));
+        reports[1..].sort_by_key(|report| !matches!(report, Report::Answer(_)));
         for report in reports {
             monitor.report(report);
         }
@@ -227,7 +236,7 @@ fn metrics_has_the_time_to_the_answer_of_each_site() {
 #[test]
 fn the_columns_of_metrics_have_room_for_the_largest_counter() {
     let mut user = Lines::new(|mut app| {
-        app.context.view.replicas[0].counters.proposals = 100_000;
+        app.context.view_mut().replicas[0].counters.proposals = 100_000;
         PlainMonitor::new(app)
     });
     assert!(user.enter("metrics").contains(" 100000  100000 "));
@@ -247,7 +256,7 @@ fn a_pipe_does_not_wait_for_the_proposal_of_another_monitor() {
         }
         user.wait();
         assert!(user.monitor.take_lines().contains(&"get x = not found".to_owned()));
-        user.enter("answered; quit");
+        user.enter("quit");
         assert_eq!(user.monitor.take_complaints(), [""; 0], "{other}");
     }
 }

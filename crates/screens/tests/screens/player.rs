@@ -162,7 +162,7 @@ fn a_branch_recovers_from_the_crash_of_its_leader() {
     let replayed = cx.timeline.run_tree.expected(paused.0).unwrap();
     assert!(
         replayed.iter().map(|expected| &expected.step).eq(cx
-            .view
+            .view()
             .log
             .iter()
             .map(|entry| &entry.step))

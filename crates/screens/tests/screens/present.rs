@@ -217,9 +217,9 @@ impl Session {
         let cx = &self.viewer.user.app.context;
         let id = subject(&self.viewer);
         let is_finished = id.is_some_and(|id| {
-            cx.view.best_known(id).is_some_and(|known| known.phase == Phase::Executed)
+            cx.view().best_known(id).is_some_and(|known| known.phase == Phase::Executed)
         });
-        let is_outdated = cx.view.load.is_some() && !cx.view.conditions.paused;
+        let is_outdated = cx.view().load.is_some() && !cx.view().conditions.paused;
         let dwells = is_finished && is_outdated && cx.selection.follow && self.dwelling.0 == id;
         self.dwelling = (id, if dwells { self.dwelling.1 + passed } else { Duration::ZERO });
         assert!(self.dwelling.1 <= Duration::from_secs(12), "{}", self.describe());

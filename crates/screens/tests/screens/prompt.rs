@@ -234,9 +234,9 @@ fn answers_stay() {
 }
 
 #[test]
-fn an_output_that_repeats_an_answer_appears_once() {
-    let mut user = after("put x 1");
-    user.app.context.show_result("settle".to_owned(), Ok(vec!["put x 1 = ok".to_owned()]));
+fn settle_does_not_repeat_an_answer() {
+    let mut user = after("");
+    user.send(ScreenEvent::Paste("put x 1\nsettle".to_owned()));
     assert_eq!(user.app.context.feedback.message.unwrap().0, "put x 1 = ok");
 }
 

@@ -1,6 +1,7 @@
 //! A simulated cluster that tests control with the script language. It is deterministic, so a
 //! screen of it is always the same.
 
+use std::mem;
 use std::time::Duration;
 
 use epaxos_core::control::cluster::Cluster;
@@ -11,7 +12,7 @@ use epaxos_core::observe::links::Delay;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::{Clock, ScriptRequest, Service};
 use epaxos_core::script::session::{Session, pause_at_breakpoint};
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::rules::Rules;
@@ -19,7 +20,11 @@ use epaxos_protocol::rules::Rules;
 /// A simulated cluster and the script session that controls it.
 pub struct ScriptedCluster {
     pub simulated: SimulatedCluster,
+    /// Executes the commands of other clients.
     session: Session,
+    service: Service,
+    /// The answers that the monitor has not got yet.
+    answers: Vec<Report>,
     /// Whether the messages that a request of the monitor causes are delivered before its output.
     pub settles: bool,
 }
@@ -41,7 +46,13 @@ impl ScriptedCluster {
         let endpoints = (0..config.replicas()).map(ports).collect();
         let mut simulated = SimulatedCluster::new(ClusterConfig { endpoints, ..config });
         simulated.record_events();
-        Self { simulated, session: Session::default(), settles: true }
+        Self {
+            simulated,
+            session: Session::default(),
+            service: Service::default(),
+            answers: Vec::new(),
+            settles: true,
+        }
     }
 
     /// Five replicas after these commands.
@@ -115,30 +126,38 @@ impl ScriptedCluster {
 
     /// Executes a request of the monitor and returns the resulting reports.
     pub fn serve(&mut self, request: &ScriptRequest) -> Vec<Report> {
-        self.session.at = request.default_replica;
         let previous_hit = self.simulated.view().breakpoint_hit.clone();
-        let result = self.session.perform(&mut self.simulated, &request.command);
+        let mut reports = self.take_reports();
+        let mut outputs = Vec::new();
+        self.service.receive(request.clone());
+        while self.service.is_busy() {
+            for report in self.simulated.serve(&mut self.service, Clock::OnDemand) {
+                match report {
+                    Report::Answer(_) => self.answers.push(report),
+                    Report::CommandOutput { .. } => outputs.push(report),
+                    _ => reports.push(report),
+                }
+            }
+        }
         // Deliver the messages that no rule holds, up to a breakpoint.
         if self.settles {
             self.simulated.settle().expect("a simulated cluster settles");
         }
         pause_at_breakpoint(&mut self.simulated, previous_hit.as_ref())
             .expect("a simulated cluster can be paused");
-        let mut reports = self.take_reports();
-        reports.push(Report::CommandOutput { request: request.id, result });
-        reports.extend(self.simulated.take_answers().into_iter().map(Report::Answer));
-        reports
+        [reports, self.take_reports(), outputs, mem::take(&mut self.answers)].concat()
     }
 
     /// Returns the events and then the answers since the last call.
     pub fn take_reports_and_answers(&mut self) -> Vec<Report> {
-        let mut reports = self.take_reports();
-        reports.extend(self.simulated.take_answers().into_iter().map(Report::Answer));
-        reports
+        [self.take_reports(), mem::take(&mut self.answers)].concat()
     }
 
-    /// Returns the events since the last call.
+    /// Returns the events since the last call. The monitor does not learn what other clients submit.
     pub fn take_reports(&mut self) -> Vec<Report> {
-        self.simulated.take_events().into_iter().map(Report::Event).collect()
+        let mut reports = self.simulated.take_reports();
+        self.answers.extend(reports.extract_if(.., |report| matches!(report, Report::Answer(_))));
+        reports.retain(|report| matches!(report, Report::Event(_)));
+        reports
     }
 }

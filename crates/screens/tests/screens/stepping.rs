@@ -90,7 +90,7 @@ fn the_preview_of_a_message_matches_its_delivery() {
     let mut user = User::held(LARGE);
     for _ in 0..12 {
         let Some(next) = user.app.context.selection.input else { break };
-        let preview = user.app.context.requests.preview.of(next).expect("a preview").to_vec();
+        let preview = user.app.context.requests().preview.of(next).expect("a preview").to_vec();
         let before = user.view().trace_len;
         user.press("Enter");
         let view = user.view();

@@ -145,7 +145,7 @@ impl User {
 
     /// Returns the displayed cluster.
     pub fn view(&self) -> &View {
-        &self.app.context.view
+        self.app.context.view()
     }
 
     /// Returns the displayed screen.

@@ -107,7 +107,7 @@ fn with_a_majority_steps_alone_decide_every_instance() {
                     key => viewer.press(key),
                 }
             }
-            assert!(viewer.user.app.context.checks.violations().is_empty());
+            assert!(viewer.user.app.context.checks().violations().is_empty());
         }
         assert!(timers > 0, "{run:?}");
     }

@@ -24,6 +24,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
+use crate::live::cluster::burst::BurstPace;
 use crate::live::cluster::lockstep::Lockstep;
 use crate::live::cluster::members::RoomCheck;
 use crate::live::cluster::quiescence::Quiescence;
@@ -35,10 +36,13 @@ use crate::net::client::Connection;
 use crate::replica::clock::Clock;
 use crate::replica::driver::UserOperation;
 use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::cluster::{Cluster, ProposalResult, Proposer, requests};
+use epaxos_core::control::burst::Writes;
+use epaxos_core::control::cluster::{Cluster, Proposer, requests};
 use epaxos_core::control::error::ControlError;
 use epaxos_core::control::load::LoadGenerator;
 use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::control::proposals::{Answer, Proposals};
+use epaxos_core::control::request::ProposalResult;
 use epaxos_core::control::request::Report;
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::breakpoint::for_replicas;
@@ -78,7 +82,12 @@ pub struct LiveCluster {
     view: View,
     quiescence: Quiescence,
     /// Each answer with its position in the order of all answers.
-    answers: Vec<(u64, ProposalResult)>,
+    answers: Vec<(u64, Answer)>,
+    proposals: Proposals,
+    /// The proposals that a command waits to see accepted, and why a replica has refused them.
+    awaited: Vec<RequestId>,
+    refusal: Option<String>,
+    burst: BurstPace,
     proposer: Proposer,
     /// Whether our proposals may share an instance.
     batching: Batching,
@@ -122,48 +131,51 @@ impl LiveCluster {
     }
 
     /// Processes one report.
-    fn receive(&mut self, report: Report) {
+    fn receive(&mut self, mut report: Report) {
         // Every replica reports a change of the conditions, also to the monitor that made it.
         if let Report::Event(ClusterEvent::ChangedBy { by, conditions }) = &report
             && (*by == self.name || *conditions == self.gate_conditions())
         {
             return;
         }
-        if let Report::Answer(answer) = &report
-            && self.load.take_answer(&answer.request, &answer.result)
-        {
-            self.quiescence.record_answer(answer);
-            self.quiescence.take_rejected(&answer.request);
-            return;
+        let mut position = 0;
+        if let Report::Answer(answer) = &report {
+            position = self.quiescence.record_answer(answer);
+            let is_refused = self.quiescence.take_rejected(&answer.request);
+            if self.load.take_answer(&answer.request, &answer.result) {
+                return;
+            }
+            if is_refused && self.awaited.contains(&answer.request) {
+                self.refusal = self.refusal.take().or(answer.result.clone().err());
+                report = Report::Refused(answer.request.clone());
+            }
         }
+        self.answers.extend(self.proposals.apply(&report).map(|answer| (position, answer)));
         if let Some(reports) = &self.subscribers.reports {
             // If the monitor has disconnected, its request channel closes next.
             reports.send(report.clone()).ok();
         }
-        match report {
-            Report::Event(event) => {
-                self.quiescence.record(&event);
-                let copy = self.subscribers.events.is_some().then(|| event.clone());
-                let step =
-                    if let ClusterEvent::Step(step) = &event { Some(step.clone()) } else { None };
-                let lines = self.view.apply(event);
-                self.load_clock.set_slow(self.view.conditions.slow);
-                if let (Some(show), Some(event)) = (&mut self.subscribers.events, copy) {
-                    show(&event, &self.view);
-                }
-                if let Some(show) = &mut self.subscribers.lines
-                    && !lines.is_empty()
-                {
-                    show(&lines);
-                }
-                if let Some(step) = step {
-                    self.follow_members(&step);
-                }
-            }
-            Report::Answer(answer) => {
-                self.answers.push((self.quiescence.record_answer(&answer), answer));
-            }
-            Report::CommandOutput { .. } => {}
+        if let Report::Event(event) = report {
+            self.follow(event);
+        }
+    }
+
+    fn follow(&mut self, event: ClusterEvent) {
+        self.quiescence.record(&event);
+        let copy = self.subscribers.events.is_some().then(|| event.clone());
+        let step = if let ClusterEvent::Step(step) = &event { Some(step.clone()) } else { None };
+        let lines = self.view.apply(event);
+        self.load_clock.set_slow(self.view.conditions.slow);
+        if let (Some(show), Some(event)) = (&mut self.subscribers.events, copy) {
+            show(&event, &self.view);
+        }
+        if let Some(show) = &mut self.subscribers.lines
+            && !lines.is_empty()
+        {
+            show(&lines);
+        }
+        if let Some(step) = step {
+            self.follow_members(&step);
         }
     }
 
@@ -256,6 +268,9 @@ impl LiveCluster {
     ) -> Vec<RequestId> {
         let requests = requests(&commands);
         self.quiescence.submit(at, requests.iter());
+        if let Some(report) = self.load.submission(at, &commands) {
+            self.receive(report);
+        }
         self.send_proposals(at, commands, batching);
         requests
     }
@@ -279,43 +294,35 @@ impl LiveCluster {
         });
     }
 
-    /// Returns an error if these proposals to a replica failed before the replica processed them,
-    /// and removes their answers. Later failures remain normal answers.
-    fn check_accepted(
-        &mut self,
-        replica: ReplicaId,
-        requests: &[RequestId],
-    ) -> Result<(), ControlError> {
-        let requests: Vec<_> =
-            requests.iter().filter(|request| self.quiescence.take_rejected(request)).collect();
-        let failed = |(_, answer): &(u64, ProposalResult)| {
-            requests.contains(&&answer.request) && answer.result.is_err()
-        };
-        let first = self.answers.iter().find(|answer| failed(answer));
-        let reason = first.and_then(|(_, answer)| answer.result.clone().err());
-        self.answers.retain(|answer| !failed(answer));
-        reason.map_or(Ok(()), |reason| Err(ControlError::Proposal { replica, reason }))
-    }
-
-    /// Waits until a replica has processed these proposals.
+    /// Waits until a replica has processed these proposals. If they fail before that, this call has their error.
+    /// Later failures are answers.
     fn wait_for_proposals(
         &mut self,
         at: ReplicaId,
         requests: &[RequestId],
     ) -> Result<(), ControlError> {
         let is_done = |cluster: &Self| cluster.quiescence.are_processed(requests);
-        if !self.wait_until(RESPONSE_TIMEOUT, is_done) {
+        self.awaited = requests.to_vec();
+        let are_processed = self.wait_until(RESPONSE_TIMEOUT, is_done);
+        self.awaited.clear();
+        if let Some(reason) = self.refusal.take() {
+            return Err(ControlError::Proposal { replica: at, reason });
+        }
+        if !are_processed {
             let (replica, limit) = (at, RESPONSE_TIMEOUT);
             return Err(starved::explain(ControlError::ProposalTimeout { replica, limit }));
         }
-        self.check_accepted(at, requests)?;
         self.wait_for_gates()
+    }
+
+    fn settle_limit(&self) -> Duration {
+        self.view.conditions.slow.in_real_time(SETTLE_TIMEOUT).min(SLOW_SETTLE_TIMEOUT)
     }
 
     /// Waits until no activity remains.
     fn wait_until_quiet(&mut self) -> Result<(), ControlError> {
         let paused = self.effective_conditions().paused;
-        let limit = self.view.conditions.slow.in_real_time(SETTLE_TIMEOUT).min(SLOW_SETTLE_TIMEOUT);
+        let limit = self.settle_limit();
         let deadline = Instant::now() + limit;
         let last_hit = self.view.breakpoint_hit.clone();
         loop {
@@ -367,11 +374,12 @@ impl Cluster for LiveCluster {
         self.wait_for_proposals(at, &requests)
     }
 
-    fn propose_all(
-        &mut self,
-        proposals: Vec<(ReplicaId, Operation)>,
-    ) -> Result<Vec<RequestId>, ControlError> {
-        self.burst(proposals)
+    fn propose_some(&mut self, writes: &mut Writes) -> Result<(), ControlError> {
+        self.continue_burst(writes)
+    }
+
+    fn proposals(&self) -> &Proposals {
+        &self.proposals
     }
 
     fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
@@ -513,6 +521,14 @@ impl Cluster for LiveCluster {
         self.wait_until_quiet()
     }
 
+    fn is_settling(&self, waited: Duration) -> Result<bool, ControlError> {
+        let is_quiet = self.quiescence.is_quiet(&self.view.in_flight, self.view.conditions.paused);
+        if !is_quiet && waited >= self.settle_limit() {
+            return Err(self.activity_error(self.settle_limit()));
+        }
+        Ok(!is_quiet)
+    }
+
     fn sleep(&mut self, duration: Duration) -> Result<(), ControlError> {
         if self.lockstep.is_some() {
             return self.pass_time(duration);
@@ -521,7 +537,7 @@ impl Cluster for LiveCluster {
         Ok(())
     }
 
-    fn take_answers(&mut self) -> Vec<ProposalResult> {
+    fn take_answers(&mut self) -> Vec<Answer> {
         self.drain_inbox();
         let mut answers = std::mem::take(&mut self.answers);
         answers.sort_by_key(|(position, _)| *position);

@@ -293,7 +293,7 @@ fn to_messages(reports: impl IntoIterator<Item = Report>) -> Vec<MonitorReport> 
     let events = reports.into_iter().filter_map(|report| match report {
         Report::Event(event) => Some(MonitorReport::Event(shorten(event))),
         // Replicas report only events.
-        Report::CommandOutput { .. } | Report::Answer(_) => None,
+        _ => None,
     });
     events.collect()
 }

@@ -7,6 +7,7 @@ use epaxos_core::control::request::{Report, Request};
 use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::service::Order;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim;
 use epaxos_protocol::command::{Command as ClientCommand, Operation, Outcome, RequestId};
@@ -414,12 +415,21 @@ fn serve_reports_events_answers_and_the_end_of_each_command() {
     for (id, line) in ["put x 1", "nonsense @R7", "settle"].into_iter().enumerate() {
         let invalid = ScriptCommand::Wake { replica: ReplicaId(7) };
         let command = ScriptCommand::parse(line).ok().flatten().unwrap_or(invalid);
-        sender.send(Request { id: id as u64, default_replica: ReplicaId(1), command }).unwrap();
+        sender
+            .send(Request {
+                id: id as u64,
+                default_replica: ReplicaId(1),
+                order: Order::Command(command),
+            })
+            .unwrap();
     }
     let (mut steps, mut answers) = (0, 0);
     loop {
         match received_reports.blocking_recv().expect("the cluster serves") {
             Report::Event(_) => steps += 1,
+            Report::Submitted { at, .. } => assert_eq!((at, steps), (ReplicaId(1), 0)),
+            Report::Refused(request) => panic!("{request} is refused"),
+            Report::Progress { .. } => {}
             Report::Answer(answer) => {
                 assert_eq!(answer.result, Ok(Outcome::Written));
                 answers += 1;
@@ -430,7 +440,7 @@ fn serve_reports_events_answers_and_the_end_of_each_command() {
                 assert_eq!(result, Err(error));
             }
             Report::CommandOutput { request, result } => {
-                assert_eq!((request, result), (2, Ok(vec!["put x 1 = ok".to_owned()])));
+                assert_eq!((request, result), (2, Ok(vec![])));
                 break;
             }
         }
@@ -447,7 +457,9 @@ fn serve_ends_with_its_monitor_even_during_a_command() {
     let (reports, received_reports) = mpsc::unbounded_channel();
     let thread = std::thread::spawn(move || serve(cluster, requests, &reports));
     let command = ScriptCommand::Sleep(Duration::from_hours(1));
-    sender.send(Request { id: 0, default_replica: ReplicaId(0), command }).unwrap();
+    sender
+        .send(Request { id: 0, default_replica: ReplicaId(0), order: Order::Command(command) })
+        .unwrap();
     drop((sender, received_reports));
     thread.join().unwrap();
 }

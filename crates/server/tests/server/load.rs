@@ -8,6 +8,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::{Report, Request};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::service::Order;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;
@@ -27,6 +28,7 @@ impl Monitor {
     fn receive(&mut self) -> Option<Vec<String>> {
         match self.cluster.reports.blocking_recv().expect("the cluster serves") {
             Report::Event(event) => drop(self.view.apply(event)),
+            Report::Submitted { .. } | Report::Refused(_) | Report::Progress { .. } => {}
             Report::Answer(_) => self.answers += 1,
             Report::CommandOutput { result, .. } => return Some(result.expect("it succeeds")),
         }
@@ -35,7 +37,8 @@ impl Monitor {
 
     fn command(&mut self, line: &str) -> Vec<String> {
         let command = ScriptCommand::parse(line).expect(line).expect(line);
-        let request = Request { id: 0, default_replica: ReplicaId(0), command };
+        let request =
+            Request { id: 0, default_replica: ReplicaId(0), order: Order::Command(command) };
         self.cluster.requests.send(request).expect("the cluster serves");
         loop {
             if let Some(output) = self.receive() {
@@ -60,7 +63,7 @@ fn a_load_runs_between_the_commands_of_a_monitor_and_keeps_its_answers() {
     assert_eq!(monitor.view.load.map(|it| it.to_string()).as_deref(), Some("100/s conflict=20"));
     monitor.wait_for_proposals(10);
     monitor.command("put y 1");
-    assert_eq!(monitor.command("settle"), ["put y 1 = ok"]);
+    assert_eq!(monitor.command("settle"), [""; 0], "no proposal is open");
 
     for (stop, start) in [("pause", "run"), ("load off", "load 100/s")] {
         monitor.command(stop);

@@ -1,17 +1,16 @@
 //! A simulated cluster that serves a monitor as a live one does: it runs by itself, at the pace of the
 //! caller's clock.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::control::cluster::Cluster;
 use crate::control::error::ControlError;
-use crate::control::request::{Report, ScriptResult};
+use crate::control::request::Report;
 use crate::control::stepwise::{Stepwise, TimedEvent, next_to_deliver};
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::network::NetworkConditions;
-use crate::script::command::{Burst, ScriptCommand};
-use crate::script::session::{ScriptRequest, Session, pause_at_breakpoint};
+use crate::script::service::{Clock, ScriptRequest, Service};
+use crate::script::session::pause_at_breakpoint;
 use crate::sim::cluster::SimulatedCluster;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
@@ -20,12 +19,7 @@ use epaxos_protocol::time::Time;
 #[derive(Debug)]
 pub struct PacedCluster {
     cluster: SimulatedCluster,
-    session: Session,
-    requests: VecDeque<ScriptRequest>,
-    /// How long the first request has waited.
-    waited: Duration,
-    /// The number of reported answers. They stay in the cluster, because `settle` prints them too.
-    reported: usize,
+    service: Service,
 }
 
 impl PacedCluster {
@@ -34,69 +28,25 @@ impl PacedCluster {
         let mut cluster = SimulatedCluster::new(config);
         cluster.record_events();
         cluster.set_conditions(conditions).expect("the simulator accepts all conditions");
-        let (session, requests, waited, reported) = Default::default();
-        Self { cluster, session, requests, waited, reported }
+        Self { cluster, service: Service::default().with_burst_max(BURST_MAX) }
     }
 
     /// Adds a request for the next call of [`Self::advance`].
     pub fn request(&mut self, request: ScriptRequest) {
-        self.requests.push_back(request);
+        self.service.receive(request);
     }
 
     /// Lets time pass, executes the requests in order, and returns what has happened. The work of a call
     /// is limited, so the clocks of a busy cluster fall behind the caller's.
     pub fn advance(&mut self, elapsed: Duration) -> Vec<Report> {
-        let mut reports = Vec::new();
         self.run_for(elapsed);
-        self.report(&mut reports);
-        if self.requests.is_empty() {
-            return reports;
+        let mut reports = self.cluster.take_reports();
+        if self.service.is_busy() {
+            reports.extend(self.cluster.serve(&mut self.service, Clock::Passed(elapsed)));
+            self.run_for(Duration::ZERO);
+            reports.extend(self.cluster.take_reports());
         }
-        self.waited += elapsed;
-        while self.requests.front().is_some_and(|it| !self.must_wait(&it.command))
-            && let Some(ScriptRequest { id, default_replica, command }) = self.requests.pop_front()
-        {
-            (self.session.at, self.waited) = (default_replica, Duration::ZERO);
-            let result = self.perform(&command);
-            self.report(&mut reports);
-            reports.push(Report::CommandOutput { request: id, result });
-        }
-        self.run_for(Duration::ZERO);
-        self.report(&mut reports);
         reports
-    }
-
-    /// Whether a command takes more time. The user sees the cluster run meanwhile.
-    fn must_wait(&self, command: &ScriptCommand) -> bool {
-        let cluster = &self.cluster;
-        let is_moving = || cluster.next_delayed().is_some() || next_to_deliver(cluster).is_some();
-        // Under a load, a cluster may never be idle.
-        let may_rest = !cluster.view.conditions.paused && cluster.view.load.is_none();
-        match command {
-            ScriptCommand::Sleep(duration) => self.waited < *duration,
-            ScriptCommand::Settle => may_rest && self.waited < SETTLE_MAX && is_moving(),
-            _ => false,
-        }
-    }
-
-    fn perform(&mut self, command: &ScriptCommand) -> ScriptResult {
-        let slept = ScriptCommand::Sleep(Duration::ZERO);
-        let command = match command {
-            ScriptCommand::Burst(Burst { count, .. }) if *count > BURST_MAX => {
-                return Err(format!("a burst in the simulator has at most {BURST_MAX} commands"));
-            }
-            ScriptCommand::Sleep(_) => &slept,
-            command => command,
-        };
-        let result = self.session.perform(&mut self.cluster, command);
-        self.reported = self.reported.min(self.cluster.answers.len());
-        result
-    }
-
-    fn report(&mut self, reports: &mut Vec<Report>) {
-        reports.extend(self.cluster.take_events().into_iter().map(Report::Event));
-        reports.extend(self.cluster.answers[self.reported..].iter().cloned().map(Report::Answer));
-        self.reported = self.cluster.answers.len();
     }
 
     fn run_for(&mut self, elapsed: Duration) {
@@ -105,6 +55,19 @@ impl PacedCluster {
 }
 
 impl SimulatedCluster {
+    /// Executes the requests of a service until all are done, or a job has had its slice. Returns all reports in order.
+    pub fn serve(&mut self, service: &mut Service, mut clock: Clock) -> Vec<Report> {
+        let mut reports = Vec::new();
+        loop {
+            let own = service.work(self, clock);
+            reports.extend(self.take_reports().into_iter().chain(own));
+            if service.has_job() || !service.is_busy() {
+                return reports;
+            }
+            clock = clock.spent();
+        }
+    }
+
     /// Runs the events of this real time, up to a breakpoint. The work of a call is limited. Fails at the
     /// first violation in a cluster with a rule off.
     pub fn run_for(&mut self, elapsed: Duration) -> Result<(), ControlError> {
@@ -168,8 +131,5 @@ impl SimulatedCluster {
 /// The most messages and timers in one slice of time.
 const EVENTS_AT_ONCE: usize = 200;
 
-/// The largest burst. Its commands are proposed in one call, and form no batches.
+/// The largest burst. Its commands form no batches.
 const BURST_MAX: u32 = 2_000;
-
-/// After this time, `settle` delivers the remaining messages at once.
-const SETTLE_MAX: Duration = Duration::from_secs(30);

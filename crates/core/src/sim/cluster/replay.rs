@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::control::cluster::{Cluster, requests};
+use crate::control::cluster::Cluster;
 use crate::control::error::ControlError;
 use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
@@ -198,6 +198,6 @@ impl SimulatedCluster {
     fn expect_answers(&mut self, at: ReplicaId, commands: &[Command]) {
         self.proposer.note(commands);
         self.load.note(at, commands);
-        self.open.extend(requests(commands).into_iter().map(|request| (at, request)));
+        self.submit(at, commands);
     }
 }

@@ -1,15 +1,17 @@
 //! Executes commands while a replay is shown, on the simulated cluster.
 
 use crate::context::jobs::BranchAdvance;
+use crate::context::observed::Origin;
 use crate::context::player::Ahead;
-use crate::context::proposals::{Answered, find_proposals};
+use crate::context::replay::BURST_MAX;
+use crate::context::requests::Pending;
 use crate::context::showing::Showing;
 use crate::context::{Context, Severity};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::StepCount;
-use epaxos_core::script::command::{Burst, Inspection, NetworkChange, ScriptCommand};
+use epaxos_core::script::command::{Inspection, NetworkChange, ScriptCommand};
+use epaxos_core::script::service::{Clock, ScriptRequest};
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::tree::BranchId;
 
@@ -23,13 +25,17 @@ impl Context {
         if self.challenge_in_force().is_some() && !command.is_read_only() {
             return self.play_move(command);
         }
+        if *command == ScriptCommand::Pause && self.jobs.advances_branch() {
+            self.stop_job();
+            return Ok(());
+        }
         self.jobs.check_idle_for(command)?;
         if !command.is_read_only()
             || matches!(command, ScriptCommand::Inspect(Inspection::Preview(_)))
         {
             self.timeline.run_tree.check_reproducible()?;
         }
-        check_size(command, &self.view)?;
+        check_size(command, self.view())?;
         if self.timeline.change_starts_branch() && !command.is_read_only() {
             if let Some(output) = self.try_without_branch(command)? {
                 self.show_result(command.to_string(), Ok(output));
@@ -47,7 +53,8 @@ impl Context {
         if is_by_hand && self.has_real_time() && self.stands_still() {
             self.pause_branch();
         }
-        self.apply_on_branch(command)
+        self.request(Origin::Branch, self.order_of(command.clone()));
+        Ok(())
     }
 
     /// Returns the output of a command that needs no branch: it has no effect here, or applies to the
@@ -57,14 +64,17 @@ impl Context {
         command: &ScriptCommand,
     ) -> Result<Option<Vec<String>>, String> {
         let is_preparation = is_preparation(command, self.has_real_time());
+        let order = self.order_of(command.clone());
         let Some(replay) = &mut self.timeline.replay else { return Ok(None) };
         if !is_preparation {
-            return replay.dry_run(command, self.selection.target);
+            return replay.dry_run(ScriptRequest {
+                id: 0,
+                default_replica: self.selection.target,
+                order,
+            });
         }
         let mut output = Session::default().perform(&mut replay.cluster, command)?;
-        for event in replay.cluster.take_events() {
-            self.view.apply(event);
-        }
+        self.follow_replay(Origin::Past);
         if output.is_empty() {
             output.push("this applies to branches that start here".to_owned());
         }
@@ -96,74 +106,39 @@ impl Context {
         true
     }
 
-    /// Executes a command on the replay. A job continues the branch if the command is `step all`, or if the
-    /// branch is not paused afterwards.
-    fn apply_on_branch(&mut self, command: &ScriptCommand) -> Result<(), String> {
-        let Some(replay) = &mut self.timeline.replay else { return Ok(()) };
-        replay.session.at = self.selection.target;
-        let all = matches!(command, ScriptCommand::Step(StepCount::All));
-        let output = if all {
-            replay.cluster.arm_breakpoints();
-            Ok(Vec::new())
-        } else {
-            replay.session.perform(&mut replay.cluster, command)
-        };
-        let paused = replay.cluster.view().conditions.paused;
-        let before = self.view.series.present();
-        self.record_branch_events();
-        let output = output?;
-        // No step shows the idle end of a sleep.
-        if let ScriptCommand::Sleep(duration) = command
-            && !paused
-        {
-            let idle = before.saturating_add(*duration).saturating_sub(self.view.series.present());
-            self.view.series.wait(idle, self.view.conditions.slow);
-        }
-        let title = command.to_string();
-        if all
-            || !(command.is_read_only() || is_preparation(command, self.has_real_time()) || paused)
-        {
-            self.start_branch_clock();
-            self.continue_advance(BranchAdvance {
-                title,
-                output,
-                message_before: self.feedback.message.clone(),
-                goal: None,
-                delayed: all || !self.has_real_time(),
-                deadline: None,
-            });
-        } else {
-            self.show_result(title, Ok(output));
-        }
-        Ok(())
+    /// Lets the displayed branch execute its requests, or a slice of a long one.
+    pub(super) fn serve_branch(&mut self) {
+        let Some(replay) = &mut self.timeline.replay else { return };
+        let reports = replay.cluster.serve(&mut replay.service, Clock::OnDemand);
+        self.on_replay_reports(Origin::Branch, reports);
     }
 
-    /// Records the new events and answers of the displayed branch.
-    pub(super) fn record_branch_events(&mut self) {
-        let Some(replay) = &mut self.timeline.replay else { return };
-        let branch = replay.branch;
-        let events = replay.cluster.take_events();
-        let answers = replay.cluster.take_answers();
-        replay.at = replay.cluster.view().log.len();
-        for event in events {
-            self.timeline.run_tree.record_event(branch, &event);
-            if let ClusterEvent::Step(step) = &event {
-                self.checks.step(step);
-            }
-            self.follow_event(&event);
-            let last_hit = self.view.breakpoint_hit.clone();
-            self.view.apply(event);
-            self.timeline.run_tree.record_view(branch, &self.view);
-            if self.view.breakpoint_hit != last_hit {
-                self.report_breakpoint();
-            }
+    /// Processes the output of a command in a branch. Unless that is paused, a job delivers the new messages first.
+    pub(super) fn finish_on_branch(&mut self, pending: &Pending, output: ScriptResult) {
+        let command = &pending.command;
+        let title = command.to_string();
+        let sets_in_motion =
+            !command.is_read_only() && !is_preparation(command, self.has_real_time());
+        let output = match output {
+            Ok(lines) if sets_in_motion && !self.view().conditions.paused => lines,
+            other => return self.show_result(title, other),
+        };
+        // No step shows the idle end of a sleep.
+        if let ScriptCommand::Sleep(duration) = command {
+            let view = &mut self.timeline.shown_mut().view;
+            let idle =
+                pending.sent_at.saturating_add(*duration).saturating_sub(view.series.present());
+            view.series.wait(idle, view.conditions.slow);
         }
-        self.report_violation();
-        let mut answers: Vec<_> = answers.into_iter().map(Answered::unknown).collect();
-        find_proposals(&mut answers, &self.view);
-        for answered in &answers {
-            self.show_answer(answered, true);
-        }
+        self.start_branch_clock();
+        self.continue_advance(BranchAdvance {
+            title,
+            output,
+            message_before: self.feedback.message.clone(),
+            goal: None,
+            delayed: *command == ScriptCommand::Step(StepCount::All) || !self.has_real_time(),
+            deadline: None,
+        });
     }
 }
 
@@ -179,9 +154,6 @@ fn is_preparation(command: &ScriptCommand, has_real_time: bool) -> bool {
 /// Refuses a command that would take too long.
 fn check_size(command: &ScriptCommand, view: &View) -> Result<(), String> {
     match (command, view.load) {
-        (ScriptCommand::Burst(Burst { count, .. }), _) if *count > BURST_MAX => {
-            Err(format!("a burst in a branch has at most {BURST_MAX} commands"))
-        }
         (ScriptCommand::Sleep(duration), Some(load))
             if !view.conditions.paused
                 && duration.as_millis() * u128::from(load.rate.thousandths) / 1_000_000
@@ -194,6 +166,3 @@ fn check_size(command: &ScriptCommand, view: &View) -> Result<(), String> {
         _ => Ok(()),
     }
 }
-
-/// The largest burst in a branch. The screen thread processes all of its commands.
-const BURST_MAX: u32 = 10_000;

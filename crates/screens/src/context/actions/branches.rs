@@ -1,5 +1,6 @@
 //! Executes the commands for time travel and branches.
 
+use crate::context::observed::Origin;
 use crate::context::{Context, Severity};
 use crate::effect::UiEffect;
 use crate::shell::timeline_command::{Destination, TimelineCommand};
@@ -89,7 +90,7 @@ impl Context {
     /// Starts a branch at the displayed position, and shows it.
     pub(super) fn begin_branch(&mut self, name: Option<&str>) -> Result<(), String> {
         let (from, at) = self.timeline.position();
-        let conditions = self.view.conditions.clone();
+        let conditions = self.view().conditions.clone();
         if self.showing().is_live() {
             if let Some(ended) = self.timeline.branch().ended {
                 return Err(format!("a branch cannot start here: {ended}"));
@@ -101,18 +102,15 @@ impl Context {
         let id = self.timeline.run_tree.branch(from, at, &conditions, name)?;
         // A displayed replay is already at this position.
         match self.timeline.replay.as_ref().map(|replay| replay.cluster.clone()) {
-            Some(mut cluster) => {
-                cluster.take_answers();
-                self.show_replay(id, at, cluster);
-            }
+            Some(cluster) => self.show_replay(id, at, cluster),
             None => self.jump(id, at)?,
         }
         // The load of the live cluster does not follow into a branch, and the charts mark its end.
-        if let Some(replay) = &mut self.timeline.replay
-            && self.view.load.is_none()
+        if self.view().load.is_none()
+            && let Some(replay) = &mut self.timeline.replay
         {
             replay.cluster.set_load(None).map_err(|error| error.to_string())?;
-            self.record_branch_events();
+            self.follow_replay(Origin::Branch);
         }
         let name = self.timeline.branch().name.clone();
         self.notify(format!("this is {name}, in the simulator"), Severity::Good);

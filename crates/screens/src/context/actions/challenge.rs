@@ -2,12 +2,16 @@
 
 use crate::command::UiCommand;
 use crate::context::challenge::ActiveChallenge;
+use crate::context::observed::Origin;
 use crate::context::{Context, Navigation, Severity};
 use crate::shell::rates::PRESENTATION_RATE;
+use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::replay_step::ReplayStep;
-use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::command::{MessageSelector, ScriptCommand, StepCount};
+use epaxos_core::script::stepping::{next_input, steppable};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 impl Context {
@@ -45,7 +49,8 @@ impl Context {
         let Some(active) = &mut self.challenge else { return };
         // The panes show the instance of the last step.
         if active.judge(&self.timeline)
-            && let Some(id) = self.view.log.iter().rev().find_map(|entry| instance_of(entry))
+            && let Some(id) =
+                self.timeline.view().log.iter().rev().find_map(|entry| instance_of(entry))
         {
             self.selection.select_for_program(id);
         }
@@ -57,7 +62,8 @@ impl Context {
         let Some(active) = &mut self.challenge else { return Ok(()) };
         let (_, at) = self.timeline.position();
         let mut attempt = active.shown.clone()?;
-        attempt.play(command, self.selection.target)?;
+        let delayed = delayed_delivery(command, attempt.view());
+        attempt.play(delayed.as_ref().unwrap_or(command), self.selection.target)?;
         active.commands.retain(|earlier| *earlier < at);
         active.commands.push(at);
         if attempt.is_solved() && !attempt.is_watched() {
@@ -70,7 +76,7 @@ impl Context {
         if let Some(replay) = &mut self.timeline.replay {
             attempt.steps(at).iter().try_for_each(|step| replay.cluster.replay(step))?;
         }
-        self.record_branch_events();
+        self.follow_replay(Origin::Branch);
         Ok(())
     }
 
@@ -150,7 +156,7 @@ impl Context {
         steps: Vec<ReplayStep>,
         at: u64,
     ) -> Option<BranchId> {
-        let topology = self.view.conditions.topology.clone();
+        let topology = self.view().conditions.topology.clone();
         let paused = NetworkConditions { paused: true, topology, ..NetworkConditions::default() };
         let shown = self.timeline.run_tree.branch(from, shared, &paused, None).and_then(|branch| {
             for step in steps {
@@ -159,5 +165,15 @@ impl Context {
             self.go_to(branch, at).map(|()| branch)
         });
         shown.inspect_err(|sentence| self.notify(sentence, Severity::Bad)).ok()
+    }
+}
+
+/// Returns the move that a step means if only delayed messages are left. A challenge plays `step` as a script does.
+fn delayed_delivery(command: &ScriptCommand, view: &View) -> Option<ScriptCommand> {
+    match (command, steppable(view).next(), next_input(view, false)) {
+        (ScriptCommand::Step(StepCount::Some(1..)), None, Some(PendingInput::Deliver(id))) => {
+            Some(ScriptCommand::Deliver(MessageSelector::Id(id)))
+        }
+        _ => None,
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::context::observed::{Observed, Origin};
 use crate::context::{Context, Severity};
 
 impl Context {
@@ -14,7 +15,7 @@ impl Context {
     /// Whether no time passes in the displayed cluster.
     pub(crate) fn stands_still(&self) -> bool {
         let replay = self.timeline.replay.as_ref();
-        self.view.conditions.paused || replay.is_some_and(|replay| replay.ran_until.is_none())
+        self.view().conditions.paused || replay.is_some_and(|replay| replay.ran_until.is_none())
     }
 
     /// Whether a pause keeps the picture of the running cluster.
@@ -37,7 +38,7 @@ impl Context {
         let simulated = self.timeline.replay.as_ref().map(|replay| &replay.cluster);
         let running = if self.stands_still() { None } else { self.clock };
         let running = running.map(|now| (now, self.waits().speed()));
-        self.timers.sync(&self.view, running, simulated);
+        self.timers.sync(self.timeline.view(), running, simulated);
     }
 
     /// Lets the displayed branch follow the clock from now on, until the user goes to another position.
@@ -59,9 +60,9 @@ impl Context {
         let Some(replay) = &mut self.timeline.replay else { return };
         let elapsed = now.saturating_sub(replay.ran_until.replace(now).unwrap_or(now));
         let error = replay.cluster.run_for(elapsed.min(LEAP_MAX)).err();
-        let version = self.view.version;
-        self.record_branch_events();
-        self.feedback.revision += u64::from(self.view.version != version);
+        let version = self.view().version;
+        self.follow_replay(Origin::Branch);
+        self.feedback.revision += u64::from(self.view().version != version);
         let full = self.timeline.branch().ended.map(|ended| ended.to_string());
         if let Some(reason) = error.map(|error| error.to_string()).or(full) {
             self.pause_branch();
@@ -71,13 +72,12 @@ impl Context {
 
     /// Tells the charts of each running cluster how much time has passed.
     pub(crate) fn extend_charts(&mut self, passed: Duration) {
-        let shown = (!self.stands_still()).then_some(&mut self.view);
-        let hidden = self
-            .timeline
-            .covered_mut()
-            .map(|live| &mut live.view)
-            .filter(|view| !view.conditions.paused);
-        for view in shown.into_iter().chain(hidden) {
+        let runs = !self.stands_still();
+        let replay = self.timeline.replay.as_mut().filter(|_replay| runs);
+        let live = self.timeline.live.as_mut().filter(|live| !live.view.conditions.paused);
+        for Observed { view, .. } in
+            replay.map(|replay| &mut replay.observed).into_iter().chain(live)
+        {
             view.series.wait(passed, view.conditions.slow);
         }
     }

@@ -33,9 +33,9 @@ impl Context {
                 let replica = self.selection.replica();
                 self.submit(ScriptCommand::Wake { replica });
             }
-            UiCommand::CrashOrRestart => self.submit(self.selection.crash_or_restart(&self.view)),
+            UiCommand::CrashOrRestart => self.submit(self.selection.crash_or_restart(self.view())),
             UiCommand::HealAll => self.submit(NetworkChange::Heal(None).into()),
-            UiCommand::Observer => self.selection.next_observer(&self.view),
+            UiCommand::Observer => self.selection.next_observer(self.timeline.view()),
             UiCommand::Mouse => self.toggle_mouse(),
             UiCommand::NextTheme => {
                 self.settings.theme = self.settings.theme.next();
@@ -80,8 +80,8 @@ impl Context {
 
     /// Whether a command of the shared state has an effect now. None for all other commands.
     pub(crate) fn can_handle(&self, command: UiCommand) -> Option<bool> {
-        let conditions = &self.view.conditions;
-        let is_held = || self.view.in_flight.held().next().is_some();
+        let conditions = &self.view().conditions;
+        let is_held = || self.view().in_flight.held().next().is_some();
         Some(match command {
             UiCommand::Step => self.player().can_step(),
             UiCommand::PauseOrRun | UiCommand::Play => {
@@ -99,9 +99,9 @@ impl Context {
                 Showing::Recording => self.has_next_step(),
                 _ => true,
             },
-            UiCommand::WhatIf => !self.view.log.is_empty(),
+            UiCommand::WhatIf => !self.view().log.is_empty(),
             UiCommand::Release => !conditions.holds.is_empty(),
-            UiCommand::Wake => self.view.replica(self.selection.replica()).timer.is_some(),
+            UiCommand::Wake => self.view().replica(self.selection.replica()).timer.is_some(),
             UiCommand::HealAll => {
                 LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
             }
@@ -136,9 +136,9 @@ impl Context {
 
     /// Whether a command of the table can have an effect now.
     pub(crate) fn is_available(&self, row: &Row) -> bool {
-        let conditions = &self.view.conditions;
-        let is_held = || self.view.in_flight.held().next().is_some();
-        let has_timer = || self.view.replicas.iter().any(|replica| replica.timer.is_some());
+        let conditions = &self.view().conditions;
+        let is_held = || self.view().in_flight.held().next().is_some();
+        let has_timer = || self.view().replicas.iter().any(|replica| replica.timer.is_some());
         match row.when {
             When::EvenReadOnly => true,
             _ if self.is_read_only() && row.is_script() => false,
@@ -151,12 +151,12 @@ impl Context {
             }
             When::Previewable => is_held() || conditions.paused && has_timer(),
             When::Resettable => self.settings.has_lessons || self.check_reset().is_ok(),
-            When::OwnReplicas => !self.view.config.external,
+            When::OwnReplicas => !self.view().config.external,
             When::Breakpoint => !conditions.breakpoints.is_empty(),
             When::HoldRule => !conditions.holds.is_empty(),
             When::HeldMessage => is_held(),
             When::CutLink => !conditions.cuts.is_empty(),
-            When::CrashedReplica => self.view.replicas.iter().any(|replica| !replica.up),
+            When::CrashedReplica => self.view().replicas.iter().any(|replica| !replica.up),
             When::Timer => has_timer(),
             When::Challenge => self.showing().is_of_challenge(),
             When::LessonOrChallenge => self.challenge.is_some() || self.timeline.lesson.is_some(),

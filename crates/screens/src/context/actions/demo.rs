@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::command::UiCommand;
 use crate::context::demo::{Cue, Demo};
+use crate::context::observed::Observed;
 use crate::context::{Context, Severity};
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::command::{NetworkChange, ScriptCommand};
@@ -41,7 +42,7 @@ impl Context {
             commands.push(NetworkChange::Slow(SlowMotion::default()).into());
         }
         if !is_paused {
-            commands.extend(demo.repair(&self.view));
+            commands.extend(demo.repair(self.view()));
         }
         self.play_commands(commands);
         let cluster = if is_paused { "the paused cluster" } else { "the cluster" };
@@ -53,13 +54,13 @@ impl Context {
     pub(super) fn advance_demo(&mut self, now: Duration) {
         let stands_still = self.stands_still();
         let Some(demo) = &mut self.demo else { return };
-        demo.pass_time(now, (!stands_still).then_some(self.view.conditions.slow));
+        demo.pass_time(now, (!stands_still).then_some(self.timeline.view().conditions.slow));
         if stands_still {
             return;
         }
-        let mut cue = demo.next_scene(&self.view, self.settings.presenting);
-        if cue.is_none() && self.requests.is_idle() {
-            cue = demo.hurry_recovery(&self.view);
+        let mut cue = demo.next_scene(self.timeline.view(), self.settings.presenting);
+        if cue.is_none() && self.timeline.is_idle() {
+            cue = demo.hurry_recovery(self.timeline.view());
         }
         let Some(Cue { commands, subject }) = cue else { return };
         self.play_commands(commands);
@@ -72,6 +73,8 @@ impl Context {
         for command in commands {
             self.submit(command);
         }
-        self.requests.demo_end = self.requests.next;
+        if let Some(Observed { requests, .. }) = &mut self.timeline.live {
+            requests.demo_end = requests.next;
+        }
     }
 }

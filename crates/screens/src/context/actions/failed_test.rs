@@ -7,7 +7,7 @@ impl Context {
     /// Goes to the failure, if the step that has just arrived completes its run.
     pub(super) fn show_failed_test(&mut self) {
         let is_complete =
-            self.failed_test.as_ref().filter(|test| test.steps == self.view.log.len());
+            self.failed_test.as_ref().filter(|test| test.steps == self.view().log.len());
         let Some(test) = is_complete.cloned() else { return };
         if let Some(instance) = test.instance {
             self.selection.select_for_program(instance);

@@ -12,11 +12,11 @@ impl Context {
             return;
         }
         self.selection.release();
-        let selected = self.selection.instance.and_then(|id| self.view.best_known(id));
+        let selected = self.selection.instance.and_then(|id| self.view().best_known(id));
         // An open instance is still the present for a user who steps through it.
         let is_open = selected.is_some_and(|known| known.phase != Phase::Executed);
         if !(is_open && self.stands_still()) {
-            self.selection.select_newest(&self.view);
+            self.selection.select_newest(self.timeline.view());
         }
     }
 
@@ -26,7 +26,7 @@ impl Context {
         if is_open {
             self.selection.select_for_answer(self.selection.instance);
         } else if self.selection.end_answer() && !self.stands_still() {
-            self.selection.select_newest(&self.view);
+            self.selection.select_newest(self.timeline.view());
         }
     }
 }

@@ -1,12 +1,14 @@
 //! Background jobs. The screen processes them in short slices, so that it still responds to keys.
 
-use crate::context::jobs::{AfterSeek, BackgroundJob, BranchAdvance};
+use crate::context::jobs::{AfterSeek, BackgroundJob, BranchAdvance, Jobs};
+use crate::context::observed::Origin;
 use crate::context::replay::Replay;
 use crate::context::{Context, Severity};
 use crate::shell::timeline_command::TimelineCommand;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::free_run::{self, FREE_RUN_MAX};
 use epaxos_core::control::stepwise::{Stepwise, deliver_with_faults};
+use epaxos_core::script::service::Order;
 use epaxos_core::script::stepping::steppable;
 use epaxos_core::timeline::tree::{Branch, BranchId, Seek};
 use epaxos_core::timeline::what_if::WhatIf;
@@ -27,7 +29,40 @@ impl Context {
     /// Whether a background job waits for
     /// [`ScreenEvent::ContinueJob`](crate::screen_event::ScreenEvent::ContinueJob).
     pub fn has_job(&self) -> bool {
-        self.jobs.active.is_some()
+        self.jobs.active.is_some() || self.is_branch_busy()
+    }
+
+    fn is_branch_busy(&self) -> bool {
+        self.timeline.replay.as_ref().is_some_and(|replay| replay.service.is_busy())
+    }
+
+    /// Whether [`Self::cancel`] would end something.
+    pub(crate) fn can_cancel(&self) -> bool {
+        let Jobs { active, search, until } = &self.jobs;
+        active.is_some() || search.is_some() || until.is_some() || self.cancellable().is_some()
+    }
+
+    /// Returns the cluster that has a long command, the displayed one first.
+    fn cancellable(&self) -> Option<Origin> {
+        if self.requests().can_cancel() {
+            return Some(self.timeline.addressee());
+        }
+        self.timeline.live_or_shown().requests.can_cancel().then_some(Origin::Live)
+    }
+
+    /// Ends what takes long: a search, the run of `until`, a replay, or a command of a cluster.
+    pub(crate) fn cancel(&mut self) -> Result<(), String> {
+        if let Some(goal) = self.cancel_search() {
+            self.notify(format!("cancelled the search for {goal}"), Severity::Plain);
+        } else if self.jobs.until.is_some() {
+            self.end_until();
+            self.notify("until is cancelled", Severity::Plain);
+        } else if let Some(job) = self.stop_job() {
+            self.notify(format!("{job}; stopped"), Severity::Plain);
+        } else {
+            self.request(self.cancellable().ok_or("nothing is running")?, Order::Cancel);
+        }
+        Ok(())
     }
 
     /// Starts the replay to a distant position.
@@ -55,7 +90,7 @@ impl Context {
     /// Processes one slice of the background job.
     pub(crate) fn continue_job(&mut self) {
         let result = match self.jobs.active.take() {
-            None => Ok(()),
+            None => return self.serve_branch(),
             Some(BackgroundJob::Seek(seek, then)) => self.continue_seek(seek, then),
             Some(BackgroundJob::WhatIf(what_if)) => self.continue_what_if(what_if),
             Some(BackgroundJob::Advance(advance)) => return self.continue_advance(advance),
@@ -85,9 +120,7 @@ impl Context {
         }
         let branch = what_if.branch();
         let restless = what_if.is_restless();
-        let mut cluster = what_if.into_cluster();
-        cluster.take_answers();
-        cluster.record_events();
+        let cluster = what_if.into_cluster();
         let len = self.timeline.run_tree.get(branch).map_or(0, Branch::len);
         self.show_replay(branch, len, cluster);
         let name = self.timeline.branch().name.clone();
@@ -134,21 +167,21 @@ impl Context {
 
     fn advance_slice(&mut self, advance: &mut BranchAdvance) -> Result<AdvanceResult, String> {
         for _ in 0..STEPS_PER_SLICE {
-            let (before, last_hit) = (self.view.log.len(), self.view.breakpoint_hit.clone());
-            let violations = self.checks.violations().len();
+            let (before, last_hit) = (self.view().log.len(), self.view().breakpoint_hit.clone());
+            let violations = self.checks().violations().len();
             if !self.advance_one(advance)? {
                 return Ok(AdvanceResult::Idle);
             }
-            let mut new = (before..self.view.log.len()).filter_map(|id| self.view.log.get(id));
+            let mut new = (before..self.view().log.len()).filter_map(|id| self.view().log.get(id));
             if let Some(goal) = &advance.goal
-                && (!goal.violation || self.checks.violations().len() > violations)
+                && (!goal.violation || self.checks().violations().len() > violations)
                 && let Some(at) =
-                    new.find(|entry| goal.is_seen(entry, &self.view)).map(|entry| entry.id)
+                    new.find(|entry| goal.is_seen(entry, self.view())).map(|entry| entry.id)
             {
                 self.pause_branch();
                 return Ok(AdvanceResult::GoalMet(at));
             }
-            if self.view.breakpoint_hit != last_hit {
+            if self.view().breakpoint_hit != last_hit {
                 self.pause_branch();
                 return Ok(AdvanceResult::Breakpoint);
             }
@@ -183,7 +216,7 @@ impl Context {
         } else {
             replay.cluster.move_one(advance.delayed)?
         };
-        self.record_branch_events();
+        self.follow_replay(Origin::Branch);
         Ok(advanced)
     }
 
@@ -198,14 +231,21 @@ impl Context {
         if !conditions.paused {
             conditions.paused = true;
             replay.cluster.set_conditions(conditions).expect("a simulated cluster accepts all");
-            self.record_branch_events();
+            self.follow_replay(Origin::Branch);
         }
     }
 
     /// Stops the background job, and returns its description.
     pub(crate) fn stop_job(&mut self) -> Option<String> {
+        if self.is_branch_busy() && self.requests().can_cancel() {
+            let description = self.requests().running();
+            // Otherwise the messages so far would start the next job.
+            self.pause_branch();
+            self.request(Origin::Branch, Order::Cancel);
+            return description;
+        }
         let job = self.jobs.active.take()?;
-        let description = job.describe(&self.view);
+        let description = job.describe(self.view());
         match job {
             BackgroundJob::WhatIf(what_if) => {
                 self.timeline.run_tree.delete(what_if.branch()).ok();
@@ -219,7 +259,7 @@ impl Context {
 
     /// Leaves the rest of a job for the next slice.
     fn keep_job(&mut self, job: BackgroundJob) {
-        self.notify(format!("{}; Esc stops it", job.describe(&self.view)), Severity::Plain);
+        self.notify(format!("{}; Esc stops it", job.describe(self.view())), Severity::Plain);
         self.jobs.active = Some(job);
     }
 }

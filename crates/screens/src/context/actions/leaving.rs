@@ -23,10 +23,10 @@ impl Context {
         self.check_reset().is_ok()
             && self.showing().is_live()
             && !self.timeline.has_work()
-            && self.requests.is_idle()
-            && self.view.log.is_empty()
-            && self.view.load.is_none()
-            && self.view.conditions == NetworkConditions::default()
+            && self.timeline.is_idle()
+            && self.view().log.is_empty()
+            && self.view().load.is_none()
+            && self.view().conditions == NetworkConditions::default()
     }
 
     /// Returns why the monitor must not replace this cluster.
@@ -45,14 +45,11 @@ impl Context {
 
     /// Ends the work on a run that another one replaces. Describes what the user may still wait for.
     pub(crate) fn abandon(&mut self) -> Vec<String> {
-        let load =
-            self.timeline.live_view(&self.view).load.map(|_| "the load has stopped".to_owned());
-        let waiting = Some(self.requests.pending.len()).filter(|count| *count > 0);
+        let live = self.timeline.live_or_shown();
+        let load = live.view.load.map(|_| "the load has stopped".to_owned());
+        let waiting = Some(live.requests.pending.len()).filter(|count| *count > 0);
         let waiting = waiting.map(|it| format!("{} ended early", counted(it, "waiting command")));
-        let search = self.jobs.search.is_some().then(|| "the search has stopped".to_owned());
-        if search.is_some() {
-            self.cancel().ok();
-        }
+        let search = self.cancel_search().map(|_goal| "the search has stopped".to_owned());
         [load, waiting, search].into_iter().flatten().collect()
     }
 
@@ -63,7 +60,7 @@ impl Context {
 
     /// Quits the monitor at the second command in any case.
     pub(crate) fn leave_after_question(&mut self) {
-        let fate = if self.view.config.external { "end with" } else { "continue without" };
+        let fate = if self.view().config.external { "end with" } else { "continue without" };
         let question = format!("the replicas {fate} the monitor; quit again to leave");
         self.leave_or_ask(Some(question).filter(|_| !self.feedback.asked_to_leave));
     }

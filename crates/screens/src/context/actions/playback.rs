@@ -7,7 +7,7 @@ use crate::context::player::Ahead;
 use crate::context::{Context, Severity};
 use crate::shell::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
 use epaxos_core::observe::log::EntryId;
-use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
@@ -44,7 +44,7 @@ impl Context {
             return self.run_film();
         }
         // The playback waits for the previous step.
-        if !self.playback.on || !self.requests.is_idle() {
+        if !self.playback.on || !self.timeline.is_idle() {
             return;
         }
         // If a tick arrives slightly early, the step must not wait for the next tick.
@@ -66,7 +66,7 @@ impl Context {
             self.notify("no message is left to deliver", Severity::Plain);
             return;
         }
-        self.step_once();
+        self.submit(ScriptCommand::Step(StepCount::Some(1)));
     }
 
     /// Turns presentation mode on or off: the stage, a slower playback, larger diagrams, and a sentence about
@@ -114,14 +114,15 @@ impl Context {
         }
         if steps {
             self.subject.is_held = false;
+            let pauses = matches!(command, ScriptCommand::Step(StepCount::Some(_)));
             self.timeline.last_step_start =
-                self.view.conditions.paused.then(|| self.view.log.len());
+                (self.view().conditions.paused || pauses).then(|| self.view().log.len());
         }
     }
 
     /// Whether the last step involved a replica.
     pub(crate) fn is_replica_changed(&self, replica: ReplicaId) -> bool {
-        self.view.replica(replica).last.is_some_and(|last| self.is_changed(last))
+        self.view().replica(replica).last.is_some_and(|last| self.is_changed(last))
     }
 
     /// Whether the last step changed something, given the entry of its last change. Nothing is

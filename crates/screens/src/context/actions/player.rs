@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
 use crate::shell::rates::RateChange;
-use epaxos_core::script::command::{NetworkChange, ScriptCommand};
+use epaxos_core::script::command::{NetworkChange, ScriptCommand, StepCount};
 
 impl Context {
     pub(crate) fn ahead(&self) -> Ahead {
@@ -30,7 +30,7 @@ impl Context {
             waits: self.waits(),
             has_real_time: self.has_real_time(),
             is_live: self.showing().is_live(),
-            fastest: (!self.is_read_only() && !self.view.config.external).then_some(fastest),
+            fastest: (!self.is_read_only() && !self.view().config.external).then_some(fastest),
         }
     }
 
@@ -41,7 +41,7 @@ impl Context {
             Ahead::RecordedSteps | Ahead::Deliveries => self.start_playback(),
             // In a script, a branch stands still between any two commands.
             Ahead::Time
-                if self.view.conditions.paused || self.has_real_time() && self.stands_still() =>
+                if self.view().conditions.paused || self.has_real_time() && self.stands_still() =>
             {
                 self.submit(ScriptCommand::Run);
             }
@@ -59,7 +59,7 @@ impl Context {
             return;
         }
         self.start_playback();
-        if !self.view.conditions.paused {
+        if !self.view().conditions.paused {
             self.submit(ScriptCommand::Pause);
         }
     }
@@ -71,14 +71,11 @@ impl Context {
             Ahead::RecordedSteps => self.skip_steps(1),
             Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
             Ahead::Time | Ahead::Deliveries => {
-                if self.player().pauses_for_step() {
-                    self.submit(ScriptCommand::Pause);
-                }
                 // An earlier message would hide the preview of each later step.
                 if self.has_real_time() {
                     self.feedback.message = None;
                 }
-                self.step_once();
+                self.submit(ScriptCommand::Step(StepCount::Some(1)));
             }
         }
     }

@@ -1,12 +1,11 @@
 //! The selected message or timer: predicts its effect, and triggers it.
 
 use crate::context::{Context, Navigation, Severity};
-use crate::effect::UiEffect;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::network::{Delivery, HeldBy};
 use epaxos_core::script::command::{Inspection, MessageSelector, ScriptCommand};
-use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::service::Order;
 use epaxos_core::script::stepping::steppable;
 use epaxos_protocol::id::MessageId;
 
@@ -50,8 +49,8 @@ impl Context {
                 return None;
             }
             // Only a delivery by name bypasses the faults of the link.
-            if let Some(envelope) = steppable(&self.view).next().map(|flight| &flight.envelope)
-                && self.view.conditions.delivery_of(envelope) == Delivery::Lost
+            if let Some(envelope) = steppable(self.view()).next().map(|flight| &flight.envelope)
+                && self.view().conditions.delivery_of(envelope) == Delivery::Lost
             {
                 return Some(format!(
                     "{} is next, and the link {} loses it",
@@ -61,12 +60,12 @@ impl Context {
             }
         }
         if let PendingInput::Deliver(id) = next
-            && let Some(receiver) = self.view.in_flight.get(id).map(|flight| flight.envelope.to)
-            && self.view.replicas.get(receiver.index()).is_some_and(|replica| !replica.up)
+            && let Some(receiver) = self.view().in_flight.get(id).map(|flight| flight.envelope.to)
+            && self.view().replicas.get(receiver.index()).is_some_and(|replica| !replica.up)
         {
             return Some(format!("{id} is next, and {receiver} is down, so the message is lost"));
         }
-        let effect = self.requests.preview.of(next)?.first()?;
+        let effect = self.requests().preview.of(next)?.first()?;
         Some(match next {
             PendingInput::Deliver(id) => format!("if {id} is delivered: {effect}"),
             PendingInput::Wake(replica) => format!("if {replica}'s timer fires: {effect}"),
@@ -75,7 +74,7 @@ impl Context {
 
     /// Selects a message in the list of held ones. Pauses the own cluster if the message would move on.
     pub(crate) fn pick_message(&mut self, id: MessageId) {
-        let Some(held) = self.view.in_flight.get(id).and_then(|flight| flight.held) else {
+        let Some(held) = self.view().in_flight.get(id).and_then(|flight| flight.held) else {
             let advice = "pause, or type slow, to catch a message";
             return self.notify(format!("{id} is no longer in flight; {advice}"), Severity::Plain);
         };
@@ -90,36 +89,29 @@ impl Context {
     /// Requests the prediction for the selected message or timer, unless it is known or pending.
     /// A lesson does not reveal its next step.
     pub(crate) fn request_preview(&mut self) {
-        let is_predictable = !self.view.config.external;
+        let is_predictable = !self.view().config.external;
         let Some(next) = self.selection.input.filter(|_| is_predictable) else { return };
         let receiver = match next {
             PendingInput::Deliver(id) => {
-                self.view.in_flight.get(id).map(|flight| flight.envelope.to)
+                self.view().in_flight.get(id).map(|flight| flight.envelope.to)
             }
             PendingInput::Wake(replica) => Some(replica),
         };
         let Some(replica) = receiver.filter(|_| !self.timeline.is_in_lesson()) else { return };
-        let replica = self.view.replica(replica);
+        let replica = self.view().replica(replica);
         // In a running cluster, a prediction is outdated immediately. The ticks discard it, which
         // leads to a new request.
-        let steps = if self.view.conditions.paused { replica.steps } else { 0 };
+        let steps = if self.view().conditions.paused { replica.steps } else { 0 };
         let subject = (next, steps);
-        let known =
-            self.requests.preview.answer.as_ref().is_some_and(|(answered, _)| *answered == subject);
-        if known || self.requests.preview.pending.is_some() || !replica.up {
+        let preview = &self.requests().preview;
+        let known = preview.answer.as_ref().is_some_and(|(answered, _)| *answered == subject);
+        if known || preview.pending.is_some() || !replica.up {
             return;
         }
+        let requests = &mut self.timeline.shown_mut().requests;
+        let id = requests.number();
+        requests.preview.pending = Some((id, subject));
         let command = ScriptCommand::Inspect(Inspection::Preview(next));
-        if let Some(replay) = &mut self.timeline.replay {
-            let output = replay.session.perform(&mut replay.cluster, &command);
-            self.requests.preview.answer = Some((subject, output));
-            return;
-        }
-        let id = self.requests.next;
-        self.requests.next += 1;
-        self.requests.preview.pending = Some((id, subject));
-        let default_replica = self.selection.target;
-        let request = ScriptRequest { id, default_replica, command };
-        self.feedback.effects.push(UiEffect::Request(request));
+        self.send(self.timeline.addressee(), id, Order::Command(command));
     }
 }

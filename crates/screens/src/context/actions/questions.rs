@@ -10,7 +10,7 @@ use epaxos_core::explain::question::{About, Question};
 impl Context {
     /// Resets the questions if another item is selected.
     pub(crate) fn sync_questions(&mut self) {
-        let subject = Some(SelectedSubject::of(&self.selection, &self.view));
+        let subject = Some(SelectedSubject::of(&self.selection, self.view()));
         let is_open = self.questions.is_open;
         let keeps_typed = is_open && self.questions.typed.is_some();
         if self.questions.subject != subject && !keeps_typed {
@@ -22,16 +22,16 @@ impl Context {
 
     /// Returns the available questions: the typed one first, then the suggested ones.
     pub(crate) fn suggested_questions(&self) -> Vec<Question> {
-        let subject = SelectedSubject::of(&self.selection, &self.view);
+        let subject = SelectedSubject::of(&self.selection, self.view());
         let message = subject.message.map(About::Message);
         let entry = subject.entry.map(About::Entry);
         let about = |about| Question { about, observer: None };
         // For a delivered message, the question about the delivery comes first. For one in flight,
         // only the question about the message exists.
         let first = [entry, message].into_iter().flatten().map(about);
-        let lagging = Question::of_a_lagging_replica(&self.view);
+        let lagging = Question::of_a_lagging_replica(self.view());
         let instance = subject.instance.into_iter();
-        let instance = instance.flat_map(|id| Question::all(&self.view, id, subject.observer));
+        let instance = instance.flat_map(|id| Question::all(self.view(), id, subject.observer));
         let mut questions: Vec<Question> = Vec::new();
         for question in self.questions.typed.into_iter().chain(first).chain(lagging).chain(instance)
         {
@@ -46,7 +46,7 @@ impl Context {
     pub fn answer(&self) -> Option<(usize, usize, Answer)> {
         let questions = self.suggested_questions();
         let question = questions.get(self.questions.question)?;
-        Some((self.questions.question, questions.len(), explain(&self.view, question)))
+        Some((self.questions.question, questions.len(), explain(self.view(), question)))
     }
 
     /// Shows the answer to a typed question.

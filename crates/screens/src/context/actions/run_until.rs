@@ -13,7 +13,7 @@ impl Context {
     /// Executes `until`.
     pub(crate) fn execute_until(&mut self, goal: Goal) -> Result<(), String> {
         self.check_no_challenge()?;
-        if let Some(message) = already_met(&goal, &self.view, &self.checks) {
+        if let Some(message) = already_met(&goal, self.view(), self.checks()) {
             self.notify(message, Severity::Plain);
             return Ok(());
         }
@@ -42,25 +42,22 @@ impl Context {
         self.end_until();
         let mut unbreak = None;
         if let Some(query) = goal.breakpoint() {
-            let is_own = !self.view.conditions.breakpoints.contains(&query);
+            let is_own = !self.view().conditions.breakpoints.contains(&query);
             unbreak = is_own.then(|| ScriptCommand::Unbreak(query.clone()));
-            self.request(ScriptCommand::Break(query));
+            self.request_live(ScriptCommand::Break(query));
         }
         self.notify(format!("running until {goal}"), Severity::Plain);
         self.mark_step_start(&ScriptCommand::Step(StepCount::All));
-        let step = self.view.conditions.paused.then_some(self.requests.next);
-        if step.is_some() {
-            // A breakpoint stops the cluster at the exact entry. Without one, the screen checks
-            // after each step.
-            let count = if goal.is_breakpoint() { StepCount::All } else { StepCount::Some(1) };
-            self.request(ScriptCommand::Step(count));
-        }
+        // A breakpoint stops the cluster at the exact entry. Without one, the screen checks after each step.
+        let count = if goal.is_breakpoint() { StepCount::All } else { StepCount::Some(1) };
+        let is_paused = self.view().conditions.paused;
+        let step = if is_paused { self.request_live(ScriptCommand::Step(count)) } else { None };
         self.jobs.until = Some(RunUntil {
             goal,
             unbreak,
-            last_hit: self.view.breakpoint_hit.clone(),
-            checked: self.view.log.len(),
-            violations: self.checks.violations().len(),
+            last_hit: self.view().breakpoint_hit.clone(),
+            checked: self.view().log.len(),
+            violations: self.checks().violations().len(),
             step,
             idle_at: None,
         });
@@ -71,15 +68,15 @@ impl Context {
     pub(super) fn end_until(&mut self) {
         let unbreak = self.jobs.until.take().and_then(|until| until.unbreak);
         if let Some(unbreak) = unbreak {
-            self.request(unbreak);
+            self.request_live(unbreak);
         }
     }
 
     /// Checks the new log entries of the live cluster for the goal.
     pub(super) fn check_until(&mut self) {
         let Some(until) = self.jobs.until.clone() else { return };
-        let view = self.timeline.live_view(&self.view);
-        let checks = self.timeline.live_checks(&self.checks);
+        let view = &self.timeline.live_or_shown().view;
+        let checks = &self.timeline.live_or_shown().checks;
         if view.breakpoint_hit != until.last_hit {
             return self.end_until();
         }
@@ -102,7 +99,7 @@ impl Context {
         let Some(at) = met_at else { return };
         self.end_until();
         if !paused {
-            self.request(ScriptCommand::Pause);
+            self.request_live(ScriptCommand::Pause);
         }
         // This message follows the answers in the same reports.
         self.feedback.last = Some(format!("{} at #{at}", until.goal));
@@ -122,10 +119,9 @@ impl Context {
             return false;
         }
         if stepped {
-            let step = self.requests.next;
-            self.request(ScriptCommand::Step(StepCount::Some(1)));
+            let step = self.request_live(ScriptCommand::Step(StepCount::Some(1)));
             if let Some(until) = &mut self.jobs.until {
-                until.step = Some(step);
+                until.step = step;
             }
         } else {
             self.end_until();
@@ -139,11 +135,11 @@ impl Context {
     /// or command is pending, and the last tick found the same.
     pub(super) fn check_until_idle(&mut self) {
         let Some(until) = &self.jobs.until else { return };
-        let view = self.timeline.live_view(&self.view);
+        let view = &self.timeline.live_or_shown().view;
         let held_by_rule = |held: Option<HeldBy>| held == Some(HeldBy::Rule);
         let can_move = view.in_flight.iter().any(|flight| !held_by_rule(flight.held))
             || view.replicas.iter().any(|replica| replica.up && replica.timer.is_some());
-        let is_idle = !view.conditions.paused && !can_move && self.requests.pending.is_empty();
+        let is_idle = !view.conditions.paused && !can_move && self.timeline.is_idle();
         let idle_at = is_idle.then(|| view.log.len());
         let goal = (idle_at.is_some() && until.idle_at == idle_at).then(|| until.goal.to_string());
         if let Some(until) = &mut self.jobs.until {

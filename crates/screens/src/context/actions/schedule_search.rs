@@ -20,7 +20,7 @@ impl Context {
     pub(super) fn find(&mut self, goal: Goal) -> Result<(), String> {
         self.check_no_challenge()?;
         self.timeline.run_tree.check_reproducible()?;
-        if RemovedRule::of(self.view.config.options.rules).is_some() {
+        if RemovedRule::of(self.view().config.options.rules).is_some() {
             return Err("find cannot search a run with a rule off".to_owned());
         }
         if let Some(search) = &self.jobs.search {
@@ -32,7 +32,7 @@ impl Context {
         if live && let Some(ended) = self.timeline.run_tree.main().ended {
             return Err(format!("a search cannot start here: {ended}"));
         }
-        if let Some(message) = already_met(&goal, &self.view, &self.checks) {
+        if let Some(message) = already_met(&goal, self.view(), self.checks()) {
             self.notify(message, Severity::Plain);
             return Ok(());
         }
@@ -54,19 +54,11 @@ impl Context {
         Ok((ScheduleSearch::new(&from, search.goal), search.cancelled))
     }
 
-    /// Cancels the search, or the run of `until`.
-    pub fn cancel(&mut self) -> Result<(), String> {
-        let Some(search) = self.jobs.search.take() else {
-            if self.jobs.until.is_none() {
-                return Err("no search is running".to_owned());
-            }
-            self.end_until();
-            self.notify("until is cancelled", Severity::Plain);
-            return Ok(());
-        };
+    /// Cancels the search, if there is one, and returns its goal.
+    pub fn cancel_search(&mut self) -> Option<Goal> {
+        let search = self.jobs.search.take()?;
         search.cancelled.store(true, Ordering::Relaxed);
-        self.notify(format!("cancelled the search for {}", search.goal), Severity::Plain);
-        Ok(())
+        Some(search.goal)
     }
 
     /// Processes the result of a search, unless the search was cancelled. `is_user_busy` says whether a

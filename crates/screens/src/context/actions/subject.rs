@@ -3,7 +3,6 @@
 
 use crate::context::Context;
 use crate::context::demo::Demo;
-use epaxos_core::control::load::is_of_load;
 use epaxos_core::explain::Story;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::id::InstanceId;
@@ -12,25 +11,20 @@ impl Context {
     /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load,
     /// through other clients, or by timers. A branch always has it, since the user has asked what would happen.
     pub(crate) fn running_story(&self) -> Option<&Story> {
-        let has_clients = self.view.load.is_some() || self.is_elsewhere() && self.subject.is_picked;
+        let has_clients =
+            self.view().load.is_some() || self.is_elsewhere() && self.subject.is_picked;
         self.subject.story().filter(|_| {
             has_clients
                 || !self.showing().is_live()
-                || !self.view.conditions.slow.is_off()
+                || !self.view().conditions.slow.is_off()
                 || self.waits().next_actor().is_some()
         })
     }
 
     /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
     pub(super) fn follow_proposal(&mut self, id: InstanceId, commands: &[Command]) {
-        // A branch has no other clients than the user and the load.
-        let is_own = |command: &Command| {
-            if self.showing().is_live() {
-                self.requests.proposals.is_latest(command)
-            } else {
-                !is_of_load(&command.request)
-            }
-        };
+        let is_own =
+            |command: &Command| self.timeline.shown().proposals.is_latest(&command.request);
         let is_typed =
             commands.iter().any(is_own) && std::mem::take(&mut self.subject.awaits_proposal);
         let is_next = if self.may_change_subject() {
@@ -51,19 +45,19 @@ impl Context {
     /// Continues the story, and begins the next one when it is due.
     pub(crate) fn sync_subject(&mut self) {
         if self.is_stepping() {
-            return self.subject.rest(&self.view);
+            return self.subject.rest(self.timeline.view());
         }
         let now = self.picture_clock().unwrap_or_default();
         self.subject.is_picked &= self.selection.follow || self.is_elsewhere();
-        let mut has_changed = self.subject.tell(&self.view, self.selection.instance, now);
+        let mut has_changed = self.subject.tell(self.timeline.view(), self.selection.instance, now);
         if self.may_change_subject()
             && self.clock.is_some()
             && !self.stands_still()
-            && let Some(next) = self.subject.successor(&self.view, now)
+            && let Some(next) = self.subject.successor(self.view(), now)
         {
             self.selection.instance = Some(next);
             self.subject.is_picked = true;
-            has_changed |= self.subject.tell(&self.view, Some(next), now);
+            has_changed |= self.subject.tell(self.timeline.view(), Some(next), now);
         }
         self.feedback.revision += u64::from(has_changed);
     }

@@ -1,19 +1,16 @@
 //! Time travel. The monitor replays the run in a simulated cluster and shows the
 //! replay. Meanwhile, the live cluster continues or stays paused. Commands act on the replay.
 
-use crate::context::checks::Checks;
 use crate::context::following::Following;
 use crate::context::jobs::AfterSeek;
+use crate::context::observed::Origin;
 use crate::context::player::Ahead;
-use crate::context::replay::{LiveState, Replay};
+use crate::context::replay::{Covered, Replay};
 use crate::context::selection::Selection;
 use crate::context::timers::Timers;
 use crate::context::{Context, Navigation, Severity};
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
 use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::View;
-use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
 
@@ -24,30 +21,10 @@ impl Context {
         if let Err(sentence) = self.jump(BranchId::MAIN, u64::MAX) {
             self.notify(sentence, Severity::Bad);
         }
-        if let Some(replay) = &mut self.timeline.replay {
-            replay.live = None;
+        if self.timeline.replay.is_some() {
+            self.timeline.live = None;
+            self.timeline.covered = None;
         }
-    }
-
-    /// Records an event of the live cluster, also while a replay is shown.
-    pub(super) fn record_event(&mut self, event: ClusterEvent) {
-        let is_elsewhere = self.is_elsewhere();
-        let run_tree = &mut self.timeline.run_tree;
-        run_tree.record_event(BranchId::MAIN, &event);
-        let (view, checks) = match &mut self.timeline.replay {
-            Some(replay) => match &mut replay.live {
-                Some(live) => (&mut live.view, &mut live.checks),
-                None => return,
-            },
-            None => (&mut self.view, &mut self.checks),
-        };
-        if is_elsewhere && begins_process(&event, view) {
-            view.series.expect_new_clock();
-            run_tree.record_view(BranchId::MAIN, view);
-        }
-        checks.event(&event);
-        view.apply(event);
-        run_tree.record_view(BranchId::MAIN, view);
     }
 
     /// Shows the position after the first `at` steps of a branch. The end of the run is the live
@@ -69,10 +46,8 @@ impl Context {
         if self.is_at_open_end() && self.timeline.position() == (branch, at) {
             return Ok(());
         }
-        if let Some(parked) =
-            self.timeline.parked.take_if(|end| (end.branch, end.at) == (branch, at))
-        {
-            self.show_replay(branch, at, parked.cluster);
+        if let Some((_, cluster)) = self.timeline.parked.take_if(|(end, _)| *end == (branch, at)) {
+            self.show_replay(branch, at, *cluster);
             return Ok(());
         }
         let (shown, here) = self.timeline.position();
@@ -89,30 +64,19 @@ impl Context {
     pub(super) fn jump(&mut self, branch: BranchId, at: u64) -> Result<(), String> {
         let at = at.min(self.timeline.run_tree.get(branch).map_or(0, Branch::len));
         let cluster = self.timeline.run_tree.at(branch, at);
-        let mut cluster = cluster.map_err(|error| error.to_string())?;
-        // The user knows these answers already.
-        cluster.take_answers();
-        cluster.record_events();
-        self.show_replay(branch, at, cluster);
+        self.show_replay(branch, at, cluster.map_err(|error| error.to_string())?);
         Ok(())
     }
 
     /// Shows a simulated cluster at a position.
     pub(crate) fn show_replay(&mut self, branch: BranchId, at: u64, cluster: SimulatedCluster) {
         self.stop_job();
-        let mut checks = Checks::new(&cluster.view().config);
-        checks.restart(cluster.view());
-        let view = std::mem::replace(&mut self.view, cluster.view().clone());
-        let checks = std::mem::replace(&mut self.checks, checks);
-        let session = Session::default();
-        let live = if self.showing().is_live() {
-            let last_hit = view.breakpoint_hit.clone();
-            Some(LiveState { view, checks, selection: self.selection.clone(), last_hit })
-        } else {
-            self.timeline.leave_replay(self.is_at_open_end())
-        };
-        self.timeline.replay =
-            Some(Box::new(Replay { branch, at, cluster, session, ran_until: None, live }));
+        if self.showing().is_live() {
+            let last_hit = self.view().breakpoint_hit.clone();
+            self.timeline.covered = Some(Covered { selection: self.selection.clone(), last_hit });
+        }
+        self.timeline.leave_replay(self.is_at_open_end());
+        self.timeline.replay = Some(Box::new(Replay::new(branch, at, cluster)));
         self.after_switch();
     }
 
@@ -134,15 +98,9 @@ impl Context {
         replay.cluster.take_answers();
         // No event has the recorded marks.
         let series = replay.cluster.view().series.clone();
-        for event in replay.cluster.take_events() {
-            if let ClusterEvent::Step(step) = &event {
-                self.checks.step(step);
-            }
-            self.follow_event(&event);
-            self.view.apply(event);
-        }
-        self.view.series = series;
-        self.timeline.last_step_start = self.view.log.len().checked_sub(1);
+        self.follow_replay(Origin::Past);
+        self.timeline.shown_mut().view.series = series;
+        self.timeline.last_step_start = self.view().log.len().checked_sub(1);
         self.playback.on &= self.ahead() == Ahead::RecordedSteps;
         Ok(())
     }
@@ -150,11 +108,8 @@ impl Context {
     /// Shows the live cluster.
     pub(super) fn show_live(&mut self) {
         self.stop_job();
-        if !self.timeline.is_live() {
-            return;
-        }
-        let Some(live) = self.timeline.leave_replay(self.is_at_open_end()) else { return };
-        (self.view, self.checks) = (live.view, live.checks);
+        let Some(live) = self.timeline.covered.take() else { return };
+        self.timeline.leave_replay(self.is_at_open_end());
         self.after_switch();
         // The observer and the target are choices of the user, not positions.
         let Selection { observer, target, .. } = self.selection;
@@ -163,7 +118,7 @@ impl Context {
         self.selection.target = target;
         self.timeline.last_step_start = None;
         // The live cluster hit a breakpoint in the meantime.
-        if self.view.breakpoint_hit != live.last_hit {
+        if self.view().breakpoint_hit != live.last_hit {
             self.report_breakpoint();
         }
     }
@@ -171,18 +126,18 @@ impl Context {
     /// Discards what belongs to the previous view. All that was derived from it updates itself.
     fn after_switch(&mut self) {
         self.timeline.switches += 1;
-        self.selection.fit(&self.view);
-        self.view.version = self.timeline.switches << VERSION_SHIFT;
-        self.requests.preview.forget_all();
-        self.subject.rest(&self.view);
+        self.selection.fit(self.timeline.view());
+        self.timeline.shown_mut().view.version = self.timeline.switches << VERSION_SHIFT;
+        self.timeline.shown_mut().requests.preview.forget();
+        self.subject.rest(self.timeline.view());
         self.timers = Timers::default();
         // The playback shows recorded steps, and must not deliver messages after them.
         self.playback.on &= self.ahead() == Ahead::RecordedSteps;
         self.timeline.stopped = None;
-        self.timeline.last_step_start = self.view.log.len().checked_sub(1);
-        let known = |id: &_| self.view.replicas.iter().any(|it| it.instances.get(*id).is_some());
+        self.timeline.last_step_start = self.view().log.len().checked_sub(1);
+        let known = |id: &_| self.view().replicas.iter().any(|it| it.instances.get(*id).is_some());
         if self.selection.follow || !self.selection.instance.as_ref().is_some_and(known) {
-            self.selection.select_newest(&self.view);
+            self.selection.select_newest(self.timeline.view());
             self.selection.release();
         }
         self.feedback.revision += 1;
@@ -243,21 +198,14 @@ impl Context {
             return;
         }
         let (_, at) = self.timeline.position();
-        let sentence = at.checked_sub(1).and_then(|last| self.view.log.get(last));
-        let sentence = sentence.map(|entry| epaxos_core::explain::sentence(&self.view, entry));
+        let sentence = at.checked_sub(1).and_then(|last| self.view().log.get(last));
+        let sentence = sentence.map(|entry| epaxos_core::explain::sentence(self.view(), entry));
         let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
         self.notify(sentence, Severity::Plain);
         // The narration has this sentence already.
         self.feedback.message.take_if(|_| self.settings.presenting || self.challenge.is_some());
         self.navigate(Navigation::LastStep);
     }
-}
-
-/// Whether an event may be the first step that a view gets from a process.
-fn begins_process(event: &ClusterEvent, view: &View) -> bool {
-    let ClusterEvent::Step(step) = event else { return false };
-    matches!(step.input, StepInput::Show(_) | StepInput::Load(_))
-        || view.replicas.get(step.replica.index()).is_none_or(|replica| replica.steps == 0)
 }
 
 /// The version numbers of different displayed positions are this many bits apart, so that they

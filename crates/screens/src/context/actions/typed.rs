@@ -2,7 +2,6 @@
 
 use crate::context::{Context, Navigation, Severity};
 use crate::shell::glossary;
-use epaxos_core::script::command::StepCount;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_protocol::id::ReplicaId;
 
@@ -12,7 +11,7 @@ impl Context {
         if let ScriptCommand::Inspect(Inspection::Why(question)) = command {
             self.feedback.message = None;
             if let Some(&id) = question.instances().first()
-                && self.view.best_known(id).is_some()
+                && self.view().best_known(id).is_some()
             {
                 self.selection.select_for_answer(Some(id));
             }
@@ -20,10 +19,9 @@ impl Context {
             return Ok(());
         }
         self.feedback.message = None;
-        match command {
-            ScriptCommand::Step(StepCount::Some(count @ 1..)) => self.take_steps(count),
-            command => self.submit(command),
-        }
+        // As its key does, a step ends the playback.
+        self.playback.on &= !matches!(command, ScriptCommand::Step(_));
+        self.submit(command);
         Ok(())
     }
 
@@ -36,7 +34,7 @@ impl Context {
 
     /// Opens the prompt for commands to a replica.
     pub(crate) fn open_prompt_at(&mut self, replica: ReplicaId) {
-        match self.selection.set_target(replica, &self.view) {
+        match self.selection.set_target(replica, self.timeline.view()) {
             Ok(()) => self.navigate(Navigation::Prompt(None)),
             Err(sentence) => self.notify(sentence, Severity::Bad),
         }
@@ -44,7 +42,7 @@ impl Context {
 
     /// Selects the replica that receives proposals which name none.
     pub(crate) fn choose_target(&mut self, replica: ReplicaId) -> Result<(), String> {
-        self.selection.set_target(replica, &self.view)?;
+        self.selection.set_target(replica, self.timeline.view())?;
         self.notify(format!("proposals go to {replica} now"), Severity::Plain);
         Ok(())
     }

@@ -34,8 +34,8 @@ pub(crate) struct TimeAxis<'a> {
 impl<'a> TimeAxis<'a> {
     /// The recent past keeps the axis of the live cluster, so that a click also leads forward.
     pub(crate) fn new(chart: Rect, cx: &'a Context) -> Self {
-        let own = Self::spanning(&cx.view.series, chart);
-        let live = Self::spanning(&cx.timeline.live_view(&cx.view).series, chart);
+        let own = Self::spanning(&cx.view().series, chart);
+        let live = Self::spanning(&cx.timeline.live_or_shown().view.series, chart);
         let is_past = cx.timeline.position().0 == BranchId::MAIN;
         if is_past && live.span.contains(&own.present) {
             Self { present: own.present, ..live }
@@ -117,7 +117,7 @@ impl<'a> TimeAxis<'a> {
         let round = self.span.clone().filter(|second| second.is_multiple_of(step.into()));
         let round = round.map(|second| (second, format!("{second}s")));
         let state = match cx.showing() {
-            _ if self.present < cx.view.series.present().as_secs() => "idle",
+            _ if self.present < cx.view().series.present().as_secs() => "idle",
             Showing::Live | Showing::Demo => "now",
             _ => "here",
         };
@@ -146,7 +146,7 @@ impl<'a> TimeAxis<'a> {
 
     /// Returns the marks in sight, each with its column.
     fn marks(&self, cx: &'a Context) -> Vec<Placed<'a>> {
-        let shown = cx.view.series.marks().filter(|(second, _)| self.seconds().contains(second));
+        let shown = cx.view().series.marks().filter(|(second, _)| self.seconds().contains(second));
         let mut marks: Vec<_> =
             shown.map(|(second, mark)| (self.columns(second).start, mark)).collect();
         marks.sort_by_key(|(x, _)| *x);

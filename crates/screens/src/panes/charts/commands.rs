@@ -33,7 +33,7 @@ pub(crate) fn headings(
         ("/s", [""; 3]),
         ("", [""; 3]),
     ];
-    let has_occurred = |path: &Path| cx.view.series.total().commands[*path as usize] > 0;
+    let has_occurred = |path: &Path| cx.view().series.total().commands[*path as usize] > 0;
     let heading = |(unit, remarks): (&str, [&str; 3])| {
         let mut line = Line::from(vec![
             Span::styled(format!("● answers{unit}"), theme.phase(Phase::Executed).bold()),
@@ -85,7 +85,7 @@ pub(crate) fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Conte
         return;
     }
     let theme = cx.theme();
-    let tallies = || axis.seconds().map(|second| (second, cx.view.series.tally(second)));
+    let tallies = || axis.seconds().map(|second| (second, cx.view().series.tally(second)));
     let most = tallies().filter_map(|(_, tally)| tally.map(Tally::committed)).max().unwrap_or(0);
     // The answers after a stall come all at once. On their scale, the other seconds would be flat.
     let counts = axis.seconds().map(|second| answers(second, cx));
@@ -106,7 +106,7 @@ pub(crate) fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Conte
     }
     axis.render_lines(frame, chart, cx);
     render_answers(frame, chart, scale, axis, cx);
-    if cx.view.log.is_empty() {
+    if cx.view().log.is_empty() {
         // Commands conflict only if their messages take time.
         let lines = ["delay 100ms", "load 10/s conflict=80"];
         let both = lines.join(", then ");
@@ -117,7 +117,7 @@ pub(crate) fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Conte
 
 /// Returns the answers of a second, or 0 if the monitor may have missed some.
 fn answers(second: u64, cx: &Context) -> u64 {
-    let tally = cx.view.series.tally(second).filter(|tally| !tally.is_partial);
+    let tally = cx.view().series.tally(second).filter(|tally| !tally.is_partial);
     tally.map_or(0, |tally| tally.reached(Stage::Answer))
 }
 
@@ -126,7 +126,7 @@ fn render_answers(frame: &mut Frame, chart: Rect, scale: Scale, axis: &TimeAxis,
     let theme = cx.theme();
     let mut labels = LabelRow::new(chart, chart.y);
     for second in axis.seconds() {
-        let commits = cx.view.series.tally(second).map_or(0, Tally::committed);
+        let commits = cx.view().series.tally(second).map_or(0, Tally::committed);
         let (y, symbol) = match answers(second, cx) {
             0 => continue,
             // The dot would hide the path of a single command, and there is no gap to show.
@@ -138,7 +138,7 @@ fn render_answers(frame: &mut Frame, chart: Rect, scale: Scale, axis: &TimeAxis,
         axis.put(frame, second, y, &symbol, theme.phase(Phase::Executed));
     }
     // The newest stall has the first claim to the row of the labels.
-    for stall in cx.view.series.stalls().rev() {
+    for stall in cx.view().series.stalls().rev() {
         let seconds = micros(stall.start).div_ceil(1_000_000)..=stall.end.as_secs();
         let mut shown = axis.seconds().filter(|second| seconds.contains(second)).peekable();
         let Some(first) = shown.peek().map(|second| axis.middle(*second)) else { continue };

@@ -30,10 +30,10 @@ pub(crate) struct Figures<'a> {
 
 impl<'a> Figures<'a> {
     pub(crate) fn of(cx: &'a Context) -> Self {
-        let series = &cx.view.series;
+        let series = &cx.view().series;
         let now = series.present().as_secs();
-        let is_stalled = cx.view.conditions.paused || series.wait_after(now) > Some(LONG_WAIT);
-        let obstacle = is_stalled.then(|| Obstacle::of(&cx.view)).flatten();
+        let is_stalled = cx.view().conditions.paused || series.wait_after(now) > Some(LONG_WAIT);
+        let obstacle = is_stalled.then(|| Obstacle::of(cx.view())).flatten();
         // A mean over many seconds would hide a stall.
         let (span, recent) = last(series, if obstacle.is_some() { 2 } else { SECONDS });
         let counts = [Stage::Answer, Stage::Commit(None)].map(|stage| recent.reached(stage));
@@ -81,7 +81,7 @@ impl<'a> Figures<'a> {
         has_span: bool,
         per_command: &'static str,
     ) -> Vec<Line<'static>> {
-        let view = &self.cx.view;
+        let view = self.cx.view();
         let theme = self.cx.theme();
         let style = if self.obstacle.is_some() { theme.bad() } else { theme.strong() };
         let figure =
@@ -111,7 +111,7 @@ impl<'a> Figures<'a> {
     fn others(&self, gap: &'static str, per_command: &'static str) -> Line<'static> {
         let theme = self.cx.theme();
         let tally = &self.tally;
-        let missing = if self.cx.view.config.external || tally.is_partial { "?" } else { "-" };
+        let missing = if self.cx.view().config.external || tally.is_partial { "?" } else { "-" };
         let latency = |percent| {
             let time = tally.percentile(percent, Stage::Answer).map(short_time);
             Span::styled(time.unwrap_or(missing.into()), theme.strong())
@@ -137,7 +137,7 @@ impl<'a> Figures<'a> {
 
     /// Returns the answers and the commits per second.
     fn rates(&self) -> [String; 2] {
-        let view = &self.cx.view;
+        let view = self.cx.view();
         let rate = |count| ratio(count * 1_000_000, micros(self.span));
         match self.counts {
             None => ["?", "?"].map(String::from),
@@ -196,7 +196,7 @@ pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     commits.extend((!medians.is_empty()).then(|| Span::raw("   commit p50:")));
     commits.extend(medians);
     lines.push(commits);
-    lines.extend(cx.view.series.stalls().map(|stall| commands::label(&stall).into()));
+    lines.extend(cx.view().series.stalls().map(|stall| commands::label(&stall).into()));
     lines.extend(savings(cx).next());
     lines.iter().map(ToString::to_string).collect()
 }
@@ -204,8 +204,8 @@ pub(crate) fn as_text(cx: &Context) -> Vec<String> {
 /// Returns the name of all that the monitor has counted.
 pub(crate) fn whole_run(cx: &Context) -> &'static str {
     match () {
-        () if cx.view.config.external => "whole run",
-        () if cx.view.series.total().is_partial => "seen steps",
+        () if cx.view().config.external => "whole run",
+        () if cx.view().series.total().is_partial => "seen steps",
         () if cx.is_elsewhere() => "since attach",
         () => "whole run",
     }
@@ -213,20 +213,20 @@ pub(crate) fn whole_run(cx: &Context) -> &'static str {
 
 /// Returns what thriftiness and batches save, the fullest form first.
 pub(crate) fn savings(cx: &Context) -> impl Iterator<Item = Line<'static>> {
-    let total = cx.view.series.total();
+    let total = cx.view().series.total();
     let size = ratio(total.committed(), total.instances);
-    let peers = cx.view.quorums().replicas() - 1;
+    let peers = cx.view().quorums().replicas() - 1;
     // A PreAccept and its reply for each peer that is asked, and a Commit for all.
     let messages = |asked: usize| 2 * asked + peers;
-    let fewest = messages(cx.view.quorums().fast() - 1);
+    let fewest = messages(cx.view().quorums().fast() - 1);
     let most = messages(peers);
-    let (mode, used, other) = if cx.view.config.options.thrifty {
+    let (mode, used, other) = if cx.view().config.options.thrifty {
         ("thrifty", fewest, most)
     } else {
         ("not thrifty", most, fewest)
     };
     let mut forms = Vec::new();
-    if !cx.view.config.external {
+    if !cx.view().config.external {
         forms.extend([
             format!(
                 "{mode}: a fast instance takes {used} messages, not {other}; \

@@ -35,7 +35,7 @@ pub(crate) fn render(
 ) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let sample = |second| {
-        let series = &cx.view.series;
+        let series = &cx.view().series;
         let tally = series.tally(second);
         let answered = tally.and_then(|tally| tally.percentile(100, Stage::Answer));
         // A short wait gets its dot with its answer.
@@ -79,7 +79,7 @@ pub(crate) fn render(
 
 /// Returns the style of a wait in microseconds. Slow motion alone does not make it long.
 fn style(wait: u64, cx: &Context) -> Style {
-    let is_long = cx.view.conditions.slow.on_clocks(Duration::from_micros(wait)) > LONG_WAIT;
+    let is_long = cx.view().conditions.slow.on_clocks(Duration::from_micros(wait)) > LONG_WAIT;
     if is_long { cx.theme().bad() } else { cx.theme().phase(Phase::Executed) }
 }
 
@@ -96,7 +96,7 @@ fn scale(samples: &[Sample], most: u64) -> Scale {
 }
 
 fn why_empty(samples: &[Sample], cx: &Context) -> &'static str {
-    if cx.view.config.external {
+    if cx.view().config.external {
         "The latencies of another implementation are unknown."
     } else if samples.iter().any(|sample| sample.median.is_some()) {
         "Simulated messages take no time. Try slow, or delay 5ms."

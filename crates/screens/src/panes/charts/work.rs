@@ -42,12 +42,12 @@ impl Column {
 /// Draws the table, and returns the headings of the messages.
 pub(crate) fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'static> {
     let theme = cx.theme();
-    let led = counts::led(&cx.view);
+    let led = counts::led(cx.view());
     let led_texts: Vec<_> = led.iter().map(|count| counts::text(*count, DIGITS + 1)).collect();
     let led_width = text::column(&led_texts, 0);
     let mut names = vec![Span::styled(" all", theme.strong())];
-    names.extend(cx.view.ids().map(|id| {
-        let style = if cx.view.replica(id).is_available() { theme.strong() } else { theme.bad() };
+    names.extend(cx.view().ids().map(|id| {
+        let style = if cx.view().replica(id).is_available() { theme.strong() } else { theme.bad() };
         Span::styled(format!(" {id} "), style)
     }));
 
@@ -94,7 +94,7 @@ fn width(columns: &[Column]) -> usize {
 /// Returns the kinds that have occurred. With less room, the total goes first, and then the rare kinds share
 /// a column.
 fn message_columns(room: usize, cx: &Context) -> Vec<Column> {
-    let kinds = counts::kinds(&cx.view);
+    let kinds = counts::kinds(cx.view());
     let of_kind = |kind: &MessageKind| {
         Column::new(Span::styled(kind.name(), kind_style(cx.theme(), *kind)), &[*kind], cx)
     };
@@ -117,8 +117,8 @@ fn message_columns(room: usize, cx: &Context) -> Vec<Column> {
 /// Returns `sent/received` for each row, with the slashes one below the other.
 fn message_cells(kinds: &[MessageKind], cx: &Context) -> Vec<Span<'static>> {
     let shown = |count: &Option<u64>| counts::text(*count, DIGITS + 1);
-    let sent = counts::sent(&cx.view, kinds);
-    let received = counts::received(&cx.view, kinds);
+    let sent = counts::sent(cx.view(), kinds);
+    let received = counts::received(cx.view(), kinds);
     let width = text::column(received.iter().map(shown), 1) - 1;
     let cell = |(sent, received): (&Option<u64>, _)| {
         let is_zero = sent.max(received) == &Some(0);

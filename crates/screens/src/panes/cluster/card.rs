@@ -31,7 +31,7 @@ impl Card<'_> {
     pub(crate) fn render(&self, frame: &mut Frame, area: Rect, mut name: Line<'static>) {
         let (cx, theme) = (self.cx, self.cx.theme());
         let (columns, rows) = (usize::from(area.width) - 2, usize::from(area.height) - 2);
-        let (replica, state) = (cx.view.replica(self.id), self.state());
+        let (replica, state) = (cx.view().replica(self.id), self.state());
         let featured = self.featured().filter(|_| replica.is_available() && !replica.is_removed());
         let featured = featured.and_then(|id| Some((id, replica.instance(id)?)));
         let (mut lines, mut border, mut below) = (Vec::new(), theme.dim(), self.timer(columns));
@@ -39,7 +39,7 @@ impl Card<'_> {
             let room = columns.saturating_sub(name.width() + 1);
             let command = text::cut(&command_name::of(id, &instance.payload, cx), room);
             name.push_span(Span::styled(format!("{command} "), theme.strong()));
-            let attempt = self.attempts.of(&cx.view, self.id, id);
+            let attempt = self.attempts.of(cx.view(), self.id, id);
             lines = match attempt {
                 // A learner does not know the initials of the rounds yet.
                 Some(attempt) if cx.settings.has_lessons && rows < 2 => {
@@ -54,7 +54,7 @@ impl Card<'_> {
                 Some(attempt) => self.quorums(attempt, columns, rows.max(1)),
                 None => vec![phase(id, instance, columns, cx)],
             };
-            let deps = dependencies::listed(&cx.view, self.id, &instance.attributes.deps);
+            let deps = dependencies::listed(cx.view(), self.id, &instance.attributes.deps);
             let deps = text::cut(&format!("deps {deps}"), columns - 1);
             lines.push(Line::styled(format!(" {deps}"), theme.dim()));
             border = if attempt.is_some() { theme.phase(instance.phase) } else { border };
@@ -83,7 +83,7 @@ impl Card<'_> {
     /// Returns the instance that the box shows. During a story, that is its subject, unless the replica leads
     /// the rival. The commands of a load are only background.
     fn featured(&self) -> Option<InstanceId> {
-        let view = &self.cx.view;
+        let view = self.cx.view();
         // In a lesson, a box shows what has just changed.
         let selected =
             if self.cx.showing().is_lesson() { None } else { self.cx.selection.instance };
@@ -98,7 +98,7 @@ impl Card<'_> {
 
     /// Returns why the replica does not simply work.
     fn state(&self) -> Option<(String, Style)> {
-        let replica = self.cx.view.replica(self.id);
+        let replica = self.cx.view().replica(self.id);
         let fault = match () {
             () if replica.is_removed() => None,
             () if replica.unreachable.is_some() => Some("UNREACHABLE"),
@@ -133,7 +133,7 @@ impl Card<'_> {
 
     /// Returns a square for each vote that a round needs. The first is the replica's own.
     fn votes(&self, round: &Round, name: String, with_count: bool) -> Line<'static> {
-        let (theme, quorums) = (self.cx.theme(), self.cx.view.quorums_at(self.id));
+        let (theme, quorums) = (self.cx.theme(), self.cx.view().quorums_at(self.id));
         let is_fast = round.request == MessageKind::PreAccept;
         let needed = if is_fast { quorums.fast() } else { quorums.slow() };
         let (count, style) = (round.replies.len() + 1, kind_style(theme, round.request));
@@ -167,7 +167,7 @@ impl Card<'_> {
             return None;
         }
         // Under a load, a timer runs at every moment. It matters only to a subject that has lost its leader.
-        let view = &self.cx.view;
+        let view = self.cx.view();
         let story = self.cx.subject.story();
         let is_awaited =
             |id: InstanceId| id == timer.instance && !view.replica(id.replica).is_available();

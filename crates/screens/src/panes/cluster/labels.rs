@@ -46,7 +46,7 @@ pub(super) fn of<'a>(
         };
         let way = |width: usize| map.on_way(marker.link, marker.along, u16::try_from(width).ok()?);
         let names = if has_names { wordings(marker, cx) } else { Vec::new() };
-        let is_cut = cx.view.conditions.cuts.contains(&marker.link);
+        let is_cut = cx.view().conditions.cuts.contains(&marker.link);
         let is_reached = |at: &Point| {
             !is_cut || border.crossing(map, map.point(marker.link.from), *at).is_none()
         };
@@ -96,12 +96,12 @@ pub(super) fn answered_command(marker: &Marker, cx: &Context) -> Option<String> 
 
 /// Returns the commands in a message, or else those of its instance. In a recovery, the two can differ.
 fn payload<'a>(marker: &Marker, cx: &'a Context) -> Option<&'a Payload> {
-    let effects = cx.view.log.get(marker.entry).into_iter().flat_map(|entry| &entry.step.effects);
+    let effects = cx.view().log.get(marker.entry).into_iter().flat_map(|entry| &entry.step.effects);
     let mut sent = effects.filter_map(|effect| match effect {
         Effect::Send(envelope) if envelope.id == marker.id => envelope.message.payload(),
         _ => None,
     });
-    sent.next().or_else(|| cx.view.payload(marker.instance))
+    sent.next().or_else(|| cx.view().payload(marker.instance))
 }
 
 /// Whether a request is about one instance. The others use the field for another purpose.
@@ -112,7 +112,7 @@ fn names_instance(kind: MessageKind) -> bool {
 
 /// Returns whether a PreAcceptReply differs from the proposal. `None` for other messages.
 fn differs(marker: &Marker, cx: &Context) -> Option<bool> {
-    let step = &cx.view.log.get(marker.entry)?.step;
+    let step = &cx.view().log.get(marker.entry)?.step;
     let StepInput::Deliver(request) = &step.input else { return None };
     step.effects.iter().find_map(|effect| match (effect, &request.message) {
         (Effect::Send(sent), Message::PreAccept(proposal)) if sent.id == marker.id => {

@@ -23,10 +23,10 @@ pub(super) fn render(
     selected: Option<LinkId>,
     cx: &Context,
 ) {
-    let (sides, cuts) = (reach::sides(&cx.view), &cx.view.conditions.cuts);
+    let (sides, cuts) = (reach::sides(cx.view()), &cx.view().conditions.cuts);
     let side = |id| sides.iter().position(|side| side.contains(id));
     let exists = |link: &LinkId| {
-        let is_used = [link.from, link.to].iter().all(|id| !cx.view.replica(*id).is_removed());
+        let is_used = [link.from, link.to].iter().all(|id| !cx.view().replica(*id).is_removed());
         is_used && side(link.from) == side(link.to)
     };
     let links: Vec<LinkId> = LinkId::all(map.points.len()).filter(exists).collect();
@@ -68,7 +68,7 @@ fn strokes(
     selected: Option<LinkId>,
     cx: &Context,
 ) -> Vec<Stroke> {
-    let view = &cx.view;
+    let view = cx.view();
     let theme = cx.theme();
     let markers = || markers.iter().filter(|marker| !marker.is_background(cx));
     let is_mesh = view.quorums().replicas() <= MESH_MAX;
@@ -126,7 +126,7 @@ pub(super) fn at(cell: Position, map: &Map, cx: &Context) -> Option<LinkId> {
         let nearest = between(from, to, share.clamp(0.0, 1.0));
         (x - nearest[0]).hypot(2.0 * (y - nearest[1]))
     };
-    let is_used = |link: &LinkId| link.from < link.to && !cx.view.replica(link.to).is_removed();
+    let is_used = |link: &LinkId| link.from < link.to && !cx.view().replica(link.to).is_removed();
     let links = LinkId::all(map.points.len()).filter(is_used).map(|link| (distance(link), link));
     let (distance, link) = links.min_by(|one, other| one.0.total_cmp(&other.0))?;
     (distance <= REACH).then_some(link)

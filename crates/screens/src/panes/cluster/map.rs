@@ -66,8 +66,12 @@ impl Map {
     fn with_names(places: &[Point], area: Rect, cx: &Context) -> Self {
         // A cell is twice as high as wide, and a ring should not look flat.
         let area = centred(area, area.height.saturating_mul(4));
-        let site =
-            cx.view.conditions.topology.as_ref().map_or(0, |_| usize::from(area.width / 10).max(2));
+        let site = cx
+            .view()
+            .conditions
+            .topology
+            .as_ref()
+            .map_or(0, |_| usize::from(area.width / 10).max(2));
         let margin = if site > 0 { 4.0 } else { 3.0 };
         let (width, height) = (f64::from(area.width), f64::from(area.height));
         let point = |[x, y]: &Point| {

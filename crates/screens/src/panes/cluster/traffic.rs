@@ -68,7 +68,7 @@ impl MovingMessages {
 
     /// Starts the ways of new messages, and ends those that are over. Nothing moves without a time.
     pub(crate) fn sync(&mut self, now: Option<Duration>, cx: &Context) {
-        let log = &cx.view.log;
+        let log = &cx.view().log;
         let (switches, first) =
             std::mem::replace(&mut self.read, (cx.timeline.switches, log.len()));
         let Some(now) = now.filter(|_| switches == cx.timeline.switches) else {
@@ -76,7 +76,7 @@ impl MovingMessages {
             return;
         };
         // A delayed message stays at the end of its way until it is delivered.
-        let is_due = |id: &MessageId| cx.view.in_flight.get(*id).is_some_and(|it| !waits(it, cx));
+        let is_due = |id: &MessageId| cx.view().in_flight.get(*id).is_some_and(|it| !waits(it, cx));
         self.ways.retain(|id, way| way.end > now || is_due(id));
         for id in first.max(log.len().saturating_sub(WAYS_MAX as u64))..log.len() {
             if let Some(entry) = log.get(id) {
@@ -90,7 +90,7 @@ impl MovingMessages {
         let mut start = now;
         if let StepInput::Deliver(cause) | StepInput::Drop(cause) = &entry.step.input {
             // In slow motion, the picture is never behind the cluster.
-            if cx.is_stepping() || !cx.view.conditions.slow.is_off() {
+            if cx.is_stepping() || !cx.view().conditions.slow.is_off() {
                 self.ways.remove(&cause.id);
             }
             start = self.ways.get(&cause.id).map_or(now, |way| way.end.clamp(now, now + LAG_MAX));
@@ -109,7 +109,7 @@ impl MovingMessages {
     /// Returns the messages to draw. Those that wait form a queue in front of their receiver, or in front
     /// of the cut that will stop them.
     pub(crate) fn markers(&self, cx: &Context) -> Vec<Marker> {
-        let (now, cuts) = (cx.picture_clock().unwrap_or_default(), &cx.view.conditions.cuts);
+        let (now, cuts) = (cx.picture_clock().unwrap_or_default(), &cx.view().conditions.cuts);
         let share = |way: &Way| {
             now.saturating_sub(way.start)
                 .div_duration_f64(way.end.saturating_sub(way.start))
@@ -120,7 +120,7 @@ impl MovingMessages {
             |flight: &Flight| waits(flight, cx) || !self.ways.contains_key(&flight.envelope.id);
         let mut markers = Vec::new();
         let mut queues: BTreeMap<LinkId, u8> = BTreeMap::new();
-        for flight in cx.view.in_flight.held().take(WAYS_MAX).filter(|it| is_queued(it)) {
+        for flight in cx.view().in_flight.held().take(WAYS_MAX).filter(|it| is_queued(it)) {
             let marker = Marker::new(&flight.envelope, flight.entry);
             let before = queues.entry(marker.link).or_default();
             let gate = if cx.showing().is_lesson() { LESSON_GATE } else { GATE };
@@ -135,7 +135,7 @@ impl MovingMessages {
         }
         for (id, way) in self.ways.iter().filter(|(_, way)| way.start <= now) {
             let is_lost = share(way) > length(way.marker.link);
-            if !is_lost && !cx.view.in_flight.get(*id).is_some_and(|it| waits(it, cx)) {
+            if !is_lost && !cx.view().in_flight.get(*id).is_some_and(|it| waits(it, cx)) {
                 markers.push(Marker { along: share(way), ..way.marker });
             }
         }
@@ -153,7 +153,7 @@ fn waits(flight: &Flight, cx: &Context) -> bool {
 }
 
 fn duration(envelope: &Envelope, cx: &Context) -> Duration {
-    let conditions = &cx.view.conditions;
+    let conditions = &cx.view().conditions;
     let delay = conditions.delay_of(envelope).map(|it| conditions.slow.in_real_time(it));
     if cx.is_stepping() { 2 * HOP } else { delay.unwrap_or_default().max(HOP) }
 }

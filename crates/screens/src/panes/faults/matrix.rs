@@ -105,13 +105,13 @@ impl LinkMatrix {
 fn cell_text(cx: &Context, crossing: LinkId, room: usize) -> (String, Style) {
     let theme = cx.theme();
     if crossing.from == crossing.to {
-        return match (cx.view.replica(crossing.from).up, room) {
+        return match (cx.view().replica(crossing.from).up, room) {
             (true, _) => ("up".to_owned(), theme.good()),
             (false, 4..) => ("DOWN".to_owned(), theme.bad()),
             (false, _) => ("DWN".to_owned(), theme.bad()),
         };
     }
-    let conditions = &cx.view.conditions;
+    let conditions = &cx.view().conditions;
     let wrong = [
         ('X', conditions.cuts.contains(&crossing)),
         ('L', conditions.loss.of(crossing) > 0),
@@ -139,9 +139,9 @@ fn cell_text(cx: &Context, crossing: LinkId, room: usize) -> (String, Style) {
 /// Returns the next timer of a replica, or why it has none.
 fn timer(cx: &Context, id: ReplicaId, room: usize) -> (String, Style) {
     let theme = cx.theme();
-    let replica = cx.view.replica(id);
+    let replica = cx.view().replica(id);
     match (replica.timer, &replica.panic) {
-        _ if replica.up && cx.view.config.external => ("?".to_owned(), theme.dim()),
+        _ if replica.up && cx.view().config.external => ("?".to_owned(), theme.dim()),
         _ if replica.up && replica.timer.is_none() => {
             members::state(cx, id).unwrap_or(("-".to_owned(), theme.dim()))
         }
@@ -151,7 +151,7 @@ fn timer(cx: &Context, id: ReplicaId, room: usize) -> (String, Style) {
             let brief = timer.to_string();
             // The clock is exact only during a pause; otherwise it is that of the last step.
             let long = format!("{brief} in {}", text::duration(clock::until_timer(cx, id)));
-            let fits = cx.view.conditions.paused && text::width(&long) <= room;
+            let fits = cx.view().conditions.paused && text::width(&long) <= room;
             (if fits { long } else { brief }, theme.text())
         }
     }

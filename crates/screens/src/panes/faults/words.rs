@@ -14,8 +14,9 @@ use epaxos_protocol::id::ReplicaId;
 /// Returns the number of faulty links and of replicas that are down.
 pub(crate) fn in_short(cx: &Context) -> String {
     let replicas = cx.replicas();
-    let links = LinkId::all(replicas).filter(|link| is_faulty(&cx.view.conditions, *link)).count();
-    let down = cx.view.replicas.iter().filter(|replica| !replica.up).count();
+    let links =
+        LinkId::all(replicas).filter(|link| is_faulty(&cx.view().conditions, *link)).count();
+    let down = cx.view().replicas.iter().filter(|replica| !replica.up).count();
     match (links, down) {
         (0, 0) => "no faults".to_owned(),
         (links, 0) => format!("{} faulty", counted(links, "link")),
@@ -33,14 +34,14 @@ pub(crate) fn selected(link: LinkId, cx: &Context) -> String {
     }
     let waiting = cx.held.on(link);
     let waiting = (waiting > 0).then(|| format!("{} held", counted(waiting, "message")));
-    let down = [link.from, link.to].into_iter().filter(|id| !cx.view.replica(*id).up);
+    let down = [link.from, link.to].into_iter().filter(|id| !cx.view().replica(*id).up);
     let down = down.map(|id| format!("{id} is down"));
     let facts = std::iter::once(of_link(cx, link)).chain(waiting).chain(down);
     format!("{link}: {}.", facts.collect::<Vec<_>>().join("; "))
 }
 
 fn of_link(cx: &Context, link: LinkId) -> String {
-    let conditions = &cx.view.conditions;
+    let conditions = &cx.view().conditions;
     let cut = conditions.cuts.contains(&link).then(|| "cut".to_owned());
     let lost = Some(conditions.loss.of(link)).filter(|lost| *lost > 0);
     let duplicated = Some(conditions.duplicates.of(link)).filter(|duplicated| *duplicated > 0);
@@ -56,30 +57,30 @@ fn of_link(cx: &Context, link: LinkId) -> String {
 }
 
 fn replica(cx: &Context, id: ReplicaId) -> String {
-    let replica = cx.view.replica(id);
+    let replica = cx.view().replica(id);
     if !replica.up {
-        return format!("{}.", reason::down(&cx.view, id));
+        return format!("{}.", reason::down(cx.view(), id));
     }
     let timer = match replica.timer {
         Some((_, timer)) => format!("next timer {timer}"),
-        None if cx.view.config.external => "its timers are unknown".to_owned(),
+        None if cx.view().config.external => "its timers are unknown".to_owned(),
         None => "no timer".to_owned(),
     };
     let held = match cx.held.to(id) {
         0 => String::new(),
         inbox => format!("; {} to it", counted(inbox, "held message")),
     };
-    let state = cx.view.member_state(id).map(|it| format!(" and {it}")).unwrap_or_default();
+    let state = cx.view().member_state(id).map(|it| format!(" and {it}")).unwrap_or_default();
     format!("{id} is up{state}; {timer}{held}.")
 }
 
 /// Returns all faults and hold rules. The flag marks faults that stop a replica or a link
 /// completely.
 pub(crate) fn in_force(cx: &Context) -> Vec<(String, bool)> {
-    let conditions = &cx.view.conditions;
+    let conditions = &cx.view().conditions;
     let all = ReplicaId::all(cx.replicas());
     let down =
-        all.filter(|id| !cx.view.replica(*id).up).map(|id| (reason::down(&cx.view, id), true));
+        all.filter(|id| !cx.view().replica(*id).up).map(|id| (reason::down(cx.view(), id), true));
     let mut rules: Vec<(String, bool)> = down.collect();
     if let Some(sides) = sides(&conditions.cuts, cx.replicas()) {
         rules.push((format!("partitioned: {sides}"), true));

@@ -110,7 +110,7 @@ pub(super) fn render_footer(frame: &mut Frame, row: Rect, picture: &GraphPicture
 fn waiting(picture: &GraphPicture, cx: &Context) -> Option<Span<'static>> {
     let node = picture.selected_node()?;
     let (at, _) = node.source.as_ref()?;
-    let awaited = cx.view.replica(*at).waits_for(node.id)?;
+    let awaited = cx.view().replica(*at).waits_for(node.id)?;
     Some(Span::styled(format!(" {} waits for {awaited} to commit ", node.id), cx.theme().notable()))
 }
 
@@ -121,7 +121,7 @@ fn outside(picture: &GraphPicture, cx: &Context) -> [[String; 2]; 4] {
     let more = format!("{} more", later + waiting);
     let exact = match (later, waiting) {
         // Replicas of another implementation do not reveal whether an instance still waits.
-        _ if cx.view.config.external => more.clone(),
+        _ if cx.view().config.external => more.clone(),
         (_, 0) => format!("{later} later"),
         (0, _) => format!("{waiting} waiting"),
         _ => format!("{later} later, {waiting} waiting"),
@@ -181,7 +181,7 @@ fn stubs(picture: &GraphPicture, cx: &Context) -> Vec<(bool, Line<'static>)> {
 /// monitor began.
 fn has_edge(node: &PlacedNode, cx: &Context) -> bool {
     let at = node.source.as_ref().map(|(at, _)| *at);
-    at.is_some_and(|at| !dependencies(&cx.view, at, node.id, EdgeLimits::NEAR).is_empty())
+    at.is_some_and(|at| !dependencies(cx.view(), at, node.id, EdgeLimits::NEAR).is_empty())
 }
 
 /// Returns the forms of the explanation of the selected node's edges, the longest first.
@@ -190,7 +190,7 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
     let Some(node @ &PlacedNode { id, .. }) = picture.selected_node() else { return Vec::new() };
     if picture.is_alone {
         let source = node.source.as_ref();
-        let known = source.and_then(|(at, _)| Some((at, cx.view.replica(*at).instance(id)?)));
+        let known = source.and_then(|(at, _)| Some((at, cx.view().replica(*at).instance(id)?)));
         // It may still list truncated instances.
         let lists_some = known.is_some_and(|(_, it)| it.attributes.deps != Dependencies::NONE);
         let own = match (has_edge(node, cx), lists_some) {

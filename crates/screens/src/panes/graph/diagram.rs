@@ -57,12 +57,12 @@ impl GraphDiagram {
             zoom: cx.neighbourhood.depth(),
             ring: self.ring,
         };
-        (cx.timeline.switches, cx.view.version, request)
+        (cx.timeline.switches, cx.view().version, request)
     }
 
     fn picture(&self, size: (u16, u16), cx: &Context) -> Cow<'_, GraphPicture> {
         let input = self.input(size, cx);
-        let new = || GraphPicture::new(&cx.view, input.2, self.anchor);
+        let new = || GraphPicture::new(cx.view(), input.2, self.anchor);
         if input == self.input {
             Cow::Borrowed(self.picture.get_or_init(new))
         } else {
@@ -110,7 +110,7 @@ impl GraphDiagram {
         }
         let selected = cx.selection.instance;
         let executor = cx.selection.order_observer();
-        let order = InstanceOrder::new(&cx.view, cx.selection.observer, executor, selected);
+        let order = InstanceOrder::new(cx.view(), cx.selection.observer, executor, selected);
         let Some(last) = order.count().checked_sub(1) else { return };
         let here = selected.and_then(|id| order.position(id)).unwrap_or(last);
         let there = here.saturating_add_signed(by).min(last);
@@ -145,7 +145,7 @@ impl GraphDiagram {
     pub(crate) fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
         let picture = self.picture(size(place), cx);
-        let observer = cx.selection.observer.filter(|_| !cx.view.config.external);
+        let observer = cx.selection.observer.filter(|_| !cx.view().config.external);
         let at = observer.map(|observer| format!(" at {observer}")).unwrap_or_default();
         let area = place.rows(0);
         let is_told = paint(&picture, frame.buffer_mut(), area, theme, cx.settings.ascii);

@@ -128,11 +128,11 @@ pub(super) fn blocks(active: &ActiveChallenge, cx: &Context) -> Vec<Block> {
 
 /// Returns the button for a move, and what its message says.
 fn move_block(possible: PossibleMove, cx: &Context) -> Block {
-    let flight = possible.message.and_then(|id| cx.view.in_flight.get(id));
+    let flight = possible.message.and_then(|id| cx.view().in_flight.get(id));
     let content = flight.map(|flight| {
         let message = &flight.envelope.message;
         let id = message.instance();
-        let payload = message.payload().or_else(|| cx.view.payload(id));
+        let payload = message.payload().or_else(|| cx.view().payload(id));
         let ballot = message.ballot().filter(|ballot| !ballot.is_initial());
         let parts =
             [payload.map(|own| format!("{own} ({id})")), ballot.map(|own| format!("in {own}"))];
@@ -282,7 +282,7 @@ fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
         vec![onward, (StepBack, "undo"), again, rest]
     } else if cx.has_next_step() {
         vec![(Step, "next move"), again]
-    } else if active.rescue.is_some() && !cx.view.in_flight.is_empty() {
+    } else if active.rescue.is_some() && !cx.view().in_flight.is_empty() {
         vec![rest, onward, again]
     } else {
         vec![onward, again]

@@ -41,7 +41,7 @@ pub(super) fn ended<'a>(
     replica: &'a ReplicaView,
     rows: u16,
 ) -> Option<Vec<(InstanceId, &'a InstanceView)>> {
-    let column = (rows > 0 && is_behind(&cx.view, replica)).then(|| Column::of(replica))?;
+    let column = (rows > 0 && is_behind(cx.view(), replica)).then(|| Column::of(replica))?;
     let all = column.positions();
     let first = all.end.saturating_sub(rows.into()).max(all.start);
     let selected = cx.selection.instance.and_then(|id| column.position(id));
@@ -65,7 +65,7 @@ pub(super) fn start(cx: &Context, replica: &ReplicaView, width: u16) -> Line<'st
         return Line::default();
     }
     let number = replica.membership.number();
-    let is_latest = number == cx.view.epoch_number();
+    let is_latest = number == cx.view().epoch_number();
     let style = if is_latest { cx.theme().membership() } else { cx.theme().dim() };
     rule("─", &[format!("epoch {number}"), format!("e{number}")], width, style)
 }

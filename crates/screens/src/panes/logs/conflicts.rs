@@ -38,7 +38,7 @@ impl<'a> Conflicts<'a> {
         keys.retain(|_, (_, is_shared, is_written)| *is_shared && *is_written);
         let mut conflicts = Self { contended: keys.into_keys().collect(), ..Self::default() };
         let Some(selected) = cx.selection.instance else { return conflicts };
-        let own = cx.view.best_known(selected).map(|it| &it.payload);
+        let own = cx.view().best_known(selected).map(|it| &it.payload);
         if let Some(own) = own.or(distinct.get(&selected).copied()).map(AccessedKeys::of) {
             let others = distinct.iter().filter(|(id, _)| **id != selected);
             let others = others.filter(|(_, payload)| own.interference(payload).is_some());

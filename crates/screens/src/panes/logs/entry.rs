@@ -62,8 +62,8 @@ impl<'a> Form<'a> {
         known: &InstanceView,
     ) -> Line<'static> {
         let theme = cx.theme();
-        let is_selected =
-            cx.selection.instance == Some(id) && cx.view.epoch_of(id).is_none_or(|it| it == epoch);
+        let is_selected = cx.selection.instance == Some(id)
+            && cx.view().epoch_of(id).is_none_or(|it| it == epoch);
         let phase = theme.phase(known.phase);
         let is_marked = self.conflicts.is_marked(id, known);
         // In this pane, the colours of text stand for phases.
@@ -75,7 +75,7 @@ impl<'a> Form<'a> {
         let words =
             if self.conflicts.is_contended(known) { words.patch(theme.strong()) } else { words };
         let letter = if cx.is_changed(known.since) { theme.changed(phase) } else { phase };
-        let next = cx.view.epochs().find(|it| it.number == epoch + 1);
+        let next = cx.view().epochs().find(|it| it.number == epoch + 1);
         let mark = match next {
             Some(next) if !next.cut().contains(id) => whole("×", 1, theme.membership()),
             _ if is_marked => whole(MARK, 1, theme.strong()),
@@ -83,7 +83,7 @@ impl<'a> Form<'a> {
         };
         let [first, more] = command(
             &known.payload,
-            cx.subject.counterpart(id, cx.selection.instance, &cx.view),
+            cx.subject.counterpart(id, cx.selection.instance, cx.view()),
             self.is_short,
         );
         // A batch must not look like one command, however little room there is.

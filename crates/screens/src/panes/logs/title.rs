@@ -51,14 +51,14 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &C
 
 /// Whether the logs can promise one order. That needs the whole protocol, and would answer a lesson's question.
 fn may_claim_order(cx: &Context) -> bool {
-    cx.checks.status(Property::Order) != PropertyStatus::Broken
-        && RemovedRule::of(cx.view.config.options.rules).is_none()
+    cx.checks().status(Property::Order) != PropertyStatus::Broken
+        && RemovedRule::of(cx.view().config.options.rules).is_none()
         && cx.showing().quiz() == Quiz::Over
 }
 
 /// Returns the first problem that explains why a log is behind, or what else is unusual about the logs.
 fn problem(cx: &Context, columns: usize) -> Option<String> {
-    let view = &cx.view;
+    let view = cx.view();
     let replicas = || view.ids().zip(&view.replicas).filter(|(_, replica)| !replica.is_removed());
     let unreachable = replicas().find_map(|(id, replica)| {
         Some(format!("{id} is unreachable: {}", replica.unreachable.as_ref()?))

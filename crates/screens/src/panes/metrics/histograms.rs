@@ -23,7 +23,7 @@ const STAGES: [(&str, Stage); 6] = [
 /// Returns the table. Every replica executes each component, so the sizes are those of one replica.
 pub(crate) fn lines(cx: &Context) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    if cx.view.config.external {
+    if cx.view().config.external {
         return vec![Line::styled(
             "latencies, components and most counters are unknown",
             theme.dim(),
@@ -44,7 +44,7 @@ pub(crate) fn lines(cx: &Context) -> Vec<Line<'static>> {
         lines.extend((count > 0).then_some(line));
     };
 
-    let total = cx.view.series.total();
+    let total = cx.view().series.total();
     for (name, stage) in STAGES {
         let count = total.reached(stage);
         let at = |percent| total.percentile(percent, stage).map_or("-".to_owned(), text::micros);
@@ -53,8 +53,8 @@ pub(crate) fn lines(cx: &Context) -> Vec<Line<'static>> {
     let untimed = total.committed() - total.timed(Stage::Commit(None));
     row("untimed", untimed, &noun(&untimed, "commit"), &[], "open in a pause, or begun unseen");
 
-    let furthest = cx.view.furthest_replica();
-    let Counters { components, chain_depth, .. } = &cx.view.replica(furthest).counters;
+    let furthest = cx.view().furthest_replica();
+    let Counters { components, chain_depth, .. } = &cx.view().replica(furthest).counters;
     let mut sizes = Histogram::new_from(chain_depth);
     for (size, count) in components {
         sizes.record_n(*size, *count).expect("a histogram that can grow accepts any size");

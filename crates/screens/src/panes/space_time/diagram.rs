@@ -38,9 +38,9 @@ impl Diagram<'_> {
         let pointed = self.rows.lanes(self.cx.replicas());
         let pointed = pointed.get(self.rows.lane.min(pointed.len().saturating_sub(1)));
         for (id, column) in &lanes.seen {
-            let up = self.cx.view.replica(*id).up;
+            let up = self.cx.view().replica(*id).up;
             let mut name = if up { id.to_string() } else { format!("{id}!") };
-            if let Some(topology) = &self.cx.view.conditions.topology {
+            if let Some(topology) = &self.cx.view().conditions.topology {
                 let next = lanes.seen.iter().find(|(_, next)| next > column);
                 let room = next.map_or(area.right(), |(_, next)| *next).saturating_sub(*column);
                 let room = usize::from(room).saturating_sub(name.len() + 2).max(5);
@@ -64,7 +64,7 @@ impl Diagram<'_> {
         }
         let above = self.rows.place().offset;
         if above > 0 {
-            let count = text::cut(&format!("^{above}"), usize::from(gutter(&self.cx.view)));
+            let count = text::cut(&format!("^{above}"), usize::from(gutter(self.cx.view())));
             arrow::write(buffer, lanes, area.x, area.y, &count, theme.notable());
         }
     }
@@ -82,7 +82,7 @@ impl Diagram<'_> {
 
     /// Draws the lanes after the last event.
     pub(crate) fn render_lifelines_now(&self, buffer: &mut Buffer, area: Rect) {
-        self.render_lifelines(buffer, area, Down::now(&self.cx.view));
+        self.render_lifelines(buffer, area, Down::now(self.cx.view()));
     }
 
     /// Draws the line 'now', and the messages in flight below it.
@@ -94,10 +94,11 @@ impl Diagram<'_> {
         let (height, _) = rows.division(usize::from(lanes.area.height));
         let seen = rows.page(height);
         let below = rows.rows().len().saturating_sub(rows.place().offset + seen);
-        for x in area.x + gutter(&self.cx.view)..area.right() {
+        for x in area.x + gutter(self.cx.view())..area.right() {
             arrow::put(buffer, lanes, x, area.y, "┄", theme.dim());
         }
-        for (_, x) in lanes.seen.iter().filter(|(id, _)| !self.cx.view.replica(*id).is_removed()) {
+        for (_, x) in lanes.seen.iter().filter(|(id, _)| !self.cx.view().replica(*id).is_removed())
+        {
             arrow::put(buffer, lanes, *x, area.y, "│", theme.dim());
         }
         arrow::put(buffer, lanes, lanes.client, area.y, "│", theme.dim());
@@ -113,7 +114,7 @@ impl Diagram<'_> {
         };
         let shown = rows.flights().iter().skip(first).take(flights);
         for (y, id) in (area.y + 1..area.bottom()).zip(shown) {
-            if let Some(flight) = self.cx.view.in_flight.get(*id) {
+            if let Some(flight) = self.cx.view().in_flight.get(*id) {
                 self.render_flight(buffer, Rect { y, height: 1, ..area }, flight);
             }
         }
@@ -135,7 +136,7 @@ impl Diagram<'_> {
         let style = kind_style(theme, envelope.message.kind());
         let style = if selected { style.patch(theme.selection()) } else { style };
         let look = Look { fate: Fate::InFlight, line: theme.dim(), label: style };
-        let labels = words::labels(&self.cx.view, envelope);
+        let labels = words::labels(self.cx.view(), envelope);
         let sender = envelope.id.sender;
         match (lanes.end(sender), lanes.end(envelope.to)) {
             // A message from a hidden lane enters at the edge.
@@ -153,7 +154,7 @@ impl Diagram<'_> {
         }
         let by = match flight.held {
             Some(HeldBy::Rule) => "rule",
-            Some(HeldBy::Delay(_)) if self.cx.view.conditions.is_only_slowed(envelope) => "slow",
+            Some(HeldBy::Delay(_)) if self.cx.view().conditions.is_only_slowed(envelope) => "slow",
             Some(HeldBy::Delay(_)) => "late",
             Some(HeldBy::Pause) => "held",
             None => "",
@@ -161,7 +162,7 @@ impl Diagram<'_> {
         let (mark, by_style) =
             if selected { (glyphs::SELECTED, theme.selection()) } else { (" ", theme.dim()) };
         arrow::put(buffer, lanes, line.x, y, mark, theme.accent());
-        let width = usize::from(gutter(&self.cx.view)).saturating_sub(2);
+        let width = usize::from(gutter(self.cx.view())).saturating_sub(2);
         arrow::write(buffer, lanes, line.x + 1, y, &text::left(by, width), by_style);
     }
 }

@@ -41,7 +41,7 @@ pub(crate) fn render(buffer: &mut Buffer, area: Rect, diagram: &Diagram) {
             diagram.render_lifelines_now(buffer, area);
             continue;
         };
-        let Some(entry) = cx.view.log.get(row.entry) else { continue };
+        let Some(entry) = cx.view().log.get(row.entry) else { continue };
         diagram.render_lifelines(buffer, area, row.down);
         let selected = index == place.selected;
         EventDrawing { diagram, y: area.y, row, entry, selected }.render(buffer, area.height);
@@ -90,7 +90,7 @@ impl EventDrawing<'_> {
         }
         let Diagram { rows, cx, .. } = self.diagram;
         let is_concurrent = rows.cone
-            && rows.entry(&cx.view).is_some_and(|selected| {
+            && rows.entry(cx.view()).is_some_and(|selected| {
                 self.entry.moment.order(&selected.moment) == CausalOrder::Concurrent
             });
         if is_concurrent { cx.theme().dim() } else { style }
@@ -104,7 +104,7 @@ impl EventDrawing<'_> {
         } else {
             (" ", self.style(theme.dim()))
         };
-        let width = usize::from(gutter(&cx.view)).saturating_sub(2);
+        let width = usize::from(gutter(cx.view())).saturating_sub(2);
         let number = if self.row.reply.is_some() {
             " ".repeat(width)
         } else {
@@ -193,7 +193,7 @@ impl EventDrawing<'_> {
     fn message(&self, buffer: &mut Buffer, envelope: &Envelope, fate: Fate) {
         let Diagram { cx, lanes, .. } = self.diagram;
         let ends = (lanes.end(envelope.id.sender), lanes.end(envelope.to));
-        self.arrow(buffer, ends, &words::labels(&cx.view, envelope), fate);
+        self.arrow(buffer, ends, &words::labels(cx.view(), envelope), fate);
     }
 
     /// Draws a delivery, or several deliveries of one broadcast. If the lane of the sender is
@@ -202,8 +202,8 @@ impl EventDrawing<'_> {
         let Diagram { cx, lanes, .. } = self.diagram;
         let folded = self.row.also.iter();
         let folded: Vec<ReplicaId> =
-            folded.filter_map(|id| Some(cx.view.log.get(*id)?.step.replica)).collect();
-        let mut labels = words::labels(&cx.view, envelope);
+            folded.filter_map(|id| Some(cx.view().log.get(*id)?.step.replica)).collect();
+        let mut labels = words::labels(cx.view(), envelope);
         if !folded.is_empty() {
             labels = labels.iter().map(|label| format!("{label} x{}", folded.len() + 1)).collect();
         }
@@ -246,7 +246,7 @@ impl EventDrawing<'_> {
         let Diagram { cx, lanes, .. } = self.diagram;
         let mut cause: Option<EntryId> = entry.cause;
         for _ in 0..THROUGH_MOST {
-            let Some(sender) = cause.and_then(|cause| cx.view.log.get(cause)) else { break };
+            let Some(sender) = cause.and_then(|cause| cx.view().log.get(cause)) else { break };
             match lanes.end(sender.step.replica) {
                 End::Hidden => cause = sender.cause,
                 end => return end,
@@ -278,7 +278,7 @@ impl EventDrawing<'_> {
     fn boundaries(&self, buffer: &mut Buffer, with_note: bool) {
         let Diagram { cx, lanes, .. } = self.diagram;
         let style = self.style(cx.theme().membership());
-        let folded = self.row.also.iter().filter_map(|id| cx.view.log.get(*id)).map(|it| &**it);
+        let folded = self.row.also.iter().filter_map(|id| cx.view().log.get(*id)).map(|it| &**it);
         for entry in folded.chain([self.entry]) {
             let last = entry.changes().filter_map(|it| Some((it, members::sign(it)?))).last();
             let (Some((event, sign)), End::At(x)) = (last, lanes.end(entry.step.replica)) else {

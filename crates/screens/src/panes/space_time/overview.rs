@@ -23,10 +23,10 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, diagram: &Diagram) {
     let most = usize::from(area.height) * OVERVIEW_EVENTS;
     let left = rows.len().saturating_sub(first);
     let count = left.clamp(usize::from(area.height).min(most), most.max(1));
-    let selected = list.entry(&cx.view);
+    let selected = list.entry(cx.view());
     let mut messages = Vec::new();
     for (index, row) in rows.iter().enumerate().skip(first).take(count) {
-        let Some(entry) = cx.view.log.get(row.entry).filter(|_| row.reply.is_none()) else {
+        let Some(entry) = cx.view().log.get(row.entry).filter(|_| row.reply.is_none()) else {
             continue;
         };
         let Some(message) = entry.step.input.message() else { continue };

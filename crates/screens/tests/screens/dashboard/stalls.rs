@@ -188,7 +188,7 @@ fn the_past_has_its_own_rates_in_every_pane() {
 fn attached(is_excerpt: bool) -> User {
     let cluster = ScriptedCluster::after(&["hold kind=PreAccept", "put x 1", "sleep 5s"]);
     let mut user = after(ClusterConfig::new(5), &[], SMALL);
-    user.app.context.view.series.expect_new_clock();
+    user.app.context.view_mut().series.expect_new_clock();
     let replica = ReplicaId(0);
     let host = cluster.simulated.host(replica);
     let shown = if is_excerpt {

@@ -6,49 +6,66 @@
 
 use std::time::Duration;
 
+use tokio::time::Instant;
+
 use crate::live::cluster::LiveCluster;
 use crate::net::batching::Batching;
+use epaxos_core::control::burst::Writes;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::error::ControlError;
-use epaxos_protocol::command::{Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+
+/// What the present burst has learned about the cluster.
+#[derive(Debug, Default)]
+pub(super) struct BurstPace {
+    /// The number of queued messages at which it waits.
+    window: usize,
+    /// The number of open proposals at which it waits. `None` once held messages or faults have blocked the answers.
+    open_max: Option<usize>,
+}
 
 impl LiveCluster {
-    /// Proposes operations, and returns when the last one is sent.
-    pub(super) fn burst(
-        &mut self,
-        proposals: Vec<(ReplicaId, Operation)>,
-    ) -> Result<Vec<RequestId>, ControlError> {
+    /// Proposes writes for a moment, and returns when the last of them is sent.
+    pub(super) fn continue_burst(&mut self, writes: &mut Writes) -> Result<(), ControlError> {
         let batching =
-            if proposals.len() > SEPARATE_MAX { Batching::Allowed } else { self.batching };
+            if writes.total() > SEPARATE_MAX { Batching::Allowed } else { self.batching };
         // Only proposals that wait together form a batch.
-        let together = match proposals.len() {
+        let together = match writes.total() {
             _ if self.view.config.batch && batching == Batching::Allowed => OPEN_MAX,
             ..=SIMULTANEOUS_MAX => SIMULTANEOUS_MAX,
             _ => 1,
         };
-        let answered = self.answers.len();
-        let mut requests = Vec::with_capacity(proposals.len());
-        let mut window = WINDOW;
-        let mut gets_answers = true;
-        for (at, operation) in proposals {
-            self.replicas.check_access(at)?;
-            if self.effective_conditions().paused {
-                requests.extend(self.propose(at, vec![operation])?);
-                continue;
-            }
-            let begins_group = !requests.is_empty() && requests.len().is_multiple_of(together);
-            if begins_group && !self.wait_until(STALL, |cluster| cluster.queued() < window) {
-                // The messages are those of other clients, or their receiver has stopped.
-                window = window.saturating_mul(2).max(self.queued());
-            }
-            let commands = self.make_commands(vec![operation]);
-            requests.extend(self.submit(at, commands, batching));
-            self.drain_inbox();
-            // Held messages or faults may block all answers.
-            gets_answers = gets_answers && self.wait_for_memory(answered + requests.len());
+        if writes.sent() == 0 {
+            let open_max = Some(self.proposals.open().len() + OPEN_MAX);
+            self.burst = BurstPace { window: WINDOW, open_max };
         }
-        Ok(requests)
+        let end = Instant::now() + SLICE;
+        while let Some((at, operation)) = writes.next() {
+            self.replicas.check_access(at)?;
+            let is_paused = self.effective_conditions().paused;
+            if is_paused {
+                self.propose(at, vec![operation])?;
+            } else {
+                let commands = self.make_commands(vec![operation]);
+                self.submit(at, commands, batching);
+                self.drain_inbox();
+                self.wait_for_memory();
+            }
+            let ends_group = writes.sent().is_multiple_of(together);
+            if ends_group && !is_paused && writes.sent() < writes.total() {
+                self.wait_for_window();
+            }
+            if (ends_group || is_paused) && Instant::now() >= end {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn wait_for_window(&mut self) {
+        if !self.wait_until(STALL, |cluster| cluster.queued() < cluster.burst.window) {
+            // The messages are those of other clients, or their receiver has stopped.
+            self.burst.window = self.burst.window.saturating_mul(2).max(self.queued());
+        }
     }
 
     /// Returns the number of messages that wait for a processor, or soon will.
@@ -56,16 +73,18 @@ impl LiveCluster {
         self.view.in_flight.in_transit() + self.quiescence.unprocessed() * self.view.replicas.len()
     }
 
-    /// Waits until few of `expected` answers are missing, and the monitor has processed most events.
-    /// Open calls and unread events take most of the memory of a burst. Returns `false` after a
-    /// timeout.
-    fn wait_for_memory(&mut self, expected: usize) -> bool {
+    /// Waits until few answers are missing, and the monitor has processed most events. Open calls and unread events
+    /// take most of the memory of a burst.
+    fn wait_for_memory(&mut self) {
+        let Some(open_max) = self.burst.open_max else { return };
         let has_room = |cluster: &Self| {
-            expected <= cluster.answers.len() + OPEN_MAX
+            cluster.proposals.open().len() <= open_max
                 && cluster.backlog.limit().is_none_or(|_| cluster.backlog.len() <= BACKLOG_MAX)
         };
         // The progress of the monitor sends no report, so the wait has short parts.
-        (0..200).any(|_| self.wait_until(STALL / 200, has_room))
+        if !(0..200).any(|_| self.wait_until(STALL / 200, has_room)) {
+            self.burst.open_max = None;
+        }
     }
 }
 
@@ -83,6 +102,9 @@ const OPEN_MAX: usize = 500;
 
 /// The weight of unprocessed events at which a burst waits for the monitor.
 const BACKLOG_MAX: u64 = 20_000;
+
+/// The time after which a burst lets other requests through.
+const SLICE: Duration = Duration::from_millis(20);
 
 /// The longest wait before one proposal.
 const STALL: Duration = Duration::from_secs(1);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_core::control::cluster::ProposalResult;
+use epaxos_core::control::request::ProposalResult;
 use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::in_flight::{Flight, InFlight};

@@ -1,6 +1,7 @@
 //! Runs a live cluster for a monitor. Requests arrive and reports leave through channels.
 
 use std::io;
+use std::mem;
 use std::thread;
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -15,8 +16,8 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::session::ScriptRequest;
-use epaxos_core::script::session::{Session, pause_at_breakpoint};
+use epaxos_core::script::service::{Clock, ScriptRequest, Service};
+use epaxos_core::script::session::pause_at_breakpoint;
 
 /// A cluster that serves a monitor on a separate thread.
 #[derive(Debug)]
@@ -78,6 +79,8 @@ enum Next {
     StaleStop,
     /// A command of the load is due.
     Load,
+    /// The service has work.
+    Work,
     /// Only timers have run in slow motion.
     Idle,
 }
@@ -108,13 +111,15 @@ fn serve_subscriber(
     mut requests: mpsc::UnboundedReceiver<ScriptRequest>,
     reports: &mpsc::UnboundedSender<Report>,
 ) -> ShutdownReport {
-    let mut session = Session::default();
+    let mut service = Service::default();
+    let mut worked = Instant::now();
     let mut last_hit = None;
     let mut idle_since: Option<Instant> = None;
     loop {
-        idle_since =
-            cluster.is_idle_in_slow_motion().then(|| idle_since.unwrap_or_else(Instant::now));
-        match next_input(&mut cluster, &mut requests, idle_since) {
+        // A `sleep` lasts as long on the clocks of the replicas as in a script.
+        let is_idle = cluster.is_idle_in_slow_motion() && !service.is_busy();
+        idle_since = is_idle.then(|| idle_since.unwrap_or_else(Instant::now));
+        match next_input(&mut cluster, &mut requests, &service, idle_since) {
             Next::Report(Some(report)) => {
                 cluster.receive(report);
                 for _ in 0..MAX_REPORTS {
@@ -124,12 +129,8 @@ fn serve_subscriber(
                     }
                 }
             }
-            Next::Request(Some(ScriptRequest { id, default_replica: at, command })) => {
-                session.at = at;
-                let result = session.perform(&mut cluster, &command);
-                cluster.drain_inbox();
-                reports.send(Report::CommandOutput { request: id, result }).ok();
-            }
+            Next::Request(Some(request)) => service.receive(request),
+            Next::Work => {}
             Next::Load => {
                 // At a high rate, the next command may always be due.
                 cluster.drain_inbox();
@@ -144,6 +145,12 @@ fn serve_subscriber(
             }
             Next::StaleStop => resume(&mut cluster),
             Next::Report(None) | Next::Request(None) => break,
+        }
+        let before = mem::replace(&mut worked, Instant::now());
+        if service.is_busy() {
+            let own = service.work(&mut cluster, Clock::Passed(worked - before));
+            cluster.drain_inbox();
+            own.into_iter().for_each(|report| _ = reports.send(report));
         }
         // A step may meet a breakpoint between requests. The monitor derives from the reports which
         // one.
@@ -161,18 +168,22 @@ fn serve_subscriber(
 fn next_input(
     cluster: &mut LiveCluster,
     requests: &mut mpsc::UnboundedReceiver<ScriptRequest>,
+    service: &Service,
     idle_since: Option<Instant>,
 ) -> Next {
     let stopped = cluster.replicas.is_stopped() && !cluster.effective_conditions().paused;
-    let load = cluster.load_deadline();
+    let load = cluster.load_deadline().filter(|_due| !service.holds_load());
+    let patience = service.patience();
     let LiveCluster { runtime, inbox, .. } = cluster;
     runtime.block_on(async {
         tokio::select! {
             biased;
             // Prefer requests, because a busy cluster always has reports.
             request = requests.recv() => Next::Request(request),
+            () = std::future::ready(()), if patience == Some(Duration::ZERO) => Next::Work,
             () = wait_for(load) => Next::Load,
             report = inbox.recv() => Next::Report(report),
+            () = wait_for(patience.map(|time| Instant::now() + time)) => Next::Work,
             () = wait_for(idle_since.map(|since| since + idle_time::INTERVAL)) => Next::Idle,
             () = tokio::time::sleep(STALE_STOP_TIMEOUT), if stopped => Next::StaleStop,
         }

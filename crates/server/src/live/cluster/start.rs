@@ -6,6 +6,7 @@ use std::time::SystemTime;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 
+use crate::live::cluster::burst::BurstPace;
 use crate::live::cluster::lockstep::Lockstep;
 use crate::live::cluster::quiescence::Quiescence;
 use crate::live::cluster::replicas::LiveReplicas;
@@ -20,6 +21,7 @@ use crate::replica::options::{ClusterOptions, StartError};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::cluster::Proposer;
 use epaxos_core::control::load::LoadGenerator;
+use epaxos_core::control::proposals::Proposals;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
@@ -101,6 +103,10 @@ impl LiveCluster {
             backlog,
             quiescence: Quiescence::default(),
             answers: Vec::new(),
+            proposals: Proposals::default(),
+            awaited: Vec::new(),
+            refusal: None,
+            burst: BurstPace::default(),
             proposer,
             batching: Batching::Refused,
             load,
