@@ -86,9 +86,9 @@ impl Proposals {
         self.submissions
     }
 
-    /// Whether a request is open, and belongs to the last submission.
-    pub fn is_latest(&self, request: &RequestId) -> bool {
-        self.open.get(request).is_some_and(|proposal| proposal.submission == self.submissions)
+    /// Returns the proposal of a request, if it is open.
+    pub fn get(&self, request: &RequestId) -> Option<&Proposal> {
+        self.open.get(request)
     }
 
     fn submit(&mut self, leader: ReplicaId, commands: &[Command]) {
@@ -161,7 +161,7 @@ mod tests {
         }
         assert_eq!(proposals.apply(&Report::Refused(request.clone())), None);
         let failure = proposals.apply(&answer(Err("R0 is down".to_owned()))).unwrap();
-        assert!(failure.is_unknown() && proposals.is_latest(&request));
+        assert!(failure.is_unknown() && proposals.get(&request).is_some());
         let outcome = proposals.apply(&answer(Ok(Outcome::Written))).unwrap();
         assert_eq!(outcome.proposal.operation, command.operation);
         assert_eq!(proposals.apply(&answer(Ok(Outcome::Written))), None);

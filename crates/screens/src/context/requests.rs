@@ -8,7 +8,7 @@ use crate::context::doubts::Doubt;
 use crate::context::feedback::Severity;
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
-use epaxos_core::control::proposals::Answer;
+use epaxos_core::control::proposals::{Answer, Proposal};
 use epaxos_core::control::request::Progress;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::{ScriptCommand, StepCount};
@@ -32,6 +32,8 @@ pub struct PendingCommands {
     pub(super) demo_end: u64,
     /// The last submission of those requests.
     last_of_demo: u64,
+    /// The last request that proposes, and its first submission once there is one.
+    latest: Option<(u64, Option<u64>)>,
     /// The last failure, while its message is on the screen.
     pub(super) outage: Option<Outage>,
     /// The predicted effect of the selected message or timer.
@@ -85,6 +87,9 @@ impl PendingCommands {
     /// Records a command, and returns the number of its request.
     pub(super) fn add(&mut self, command: ScriptCommand, target: ReplicaId, view: &View) -> u64 {
         let number = self.number();
+        if command.proposes() {
+            self.latest = Some((number, None));
+        }
         let pending = Pending {
             addressees: Addressees::of(&command, target, view),
             command,
@@ -123,9 +128,18 @@ impl PendingCommands {
 
     /// Records the number of a submission of the request that the cluster executes now.
     pub(super) fn note_submission(&mut self, submission: u64) {
-        if self.executing().is_some_and(|number| number < self.demo_end) {
+        let Some(executing) = self.executing() else { return };
+        if executing < self.demo_end {
             self.last_of_demo = submission;
         }
+        if self.latest == Some((executing, None)) {
+            self.latest = Some((executing, Some(submission)));
+        }
+    }
+
+    /// Whether a proposal belongs to the last request that proposes.
+    pub(super) fn is_latest(&self, proposal: &Proposal) -> bool {
+        matches!(self.latest, Some((_, Some(first))) if proposal.submission >= first)
     }
 
     pub(super) fn is_of_demo(&self, answer: &Answer) -> bool {

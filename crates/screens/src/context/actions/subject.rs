@@ -3,6 +3,7 @@
 
 use crate::context::Context;
 use crate::context::demo::Demo;
+use crate::context::observed::Observed;
 use epaxos_core::explain::Story;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::id::InstanceId;
@@ -23,8 +24,10 @@ impl Context {
 
     /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
     pub(super) fn follow_proposal(&mut self, id: InstanceId, commands: &[Command]) {
-        let is_own =
-            |command: &Command| self.timeline.shown().proposals.is_latest(&command.request);
+        let Observed { proposals, requests, .. } = self.timeline.shown();
+        let is_own = |command: &Command| {
+            proposals.get(&command.request).is_some_and(|proposal| requests.is_latest(proposal))
+        };
         let is_typed =
             commands.iter().any(is_own) && std::mem::take(&mut self.subject.awaits_proposal);
         let is_next = if self.may_change_subject() {
