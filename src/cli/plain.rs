@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use futures::FutureExt;
 use tokio::sync::mpsc;
+use tokio::task::yield_now;
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::cli::challenges::rule_off;
@@ -16,12 +17,13 @@ use crate::files::alarm::Alarm;
 use crate::files::open_dialogue;
 use crate::tui::clusters::ClusterLink;
 use crate::tui::visit::{Visit, write_hand_in};
-use crate::tui::{Ending, MonitorOptions};
+use crate::tui::{Ending, MonitorOptions, RerunFn, write_export};
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
 use epaxos_screens::UiEffect;
 use epaxos_screens::Wins;
+use epaxos_screens::exporting::Export;
 use epaxos_screens::glyphs::{line_to_ascii, line_to_speech};
 use epaxos_screens::{App, PlainMonitor};
 
@@ -57,7 +59,15 @@ pub(super) async fn show(
         Reader::Pipe => PlainMonitor::for_pipe(app),
     };
     let alarm = Some(options.alarm.clone());
-    let mut dialogue = Dialogue { printer, monitor, link, visit, alarm, failures: Vec::new() };
+    let mut dialogue = Dialogue {
+        printer,
+        monitor,
+        link,
+        visit,
+        alarm,
+        rerun: options.rerun,
+        failures: Vec::new(),
+    };
     dialogue.flush()?;
     if is_recording && io::stdin().is_terminal() {
         print("Type a command such as back, logs, help or quit.\n")?;
@@ -102,6 +112,7 @@ struct Dialogue {
     visit: Visit,
     /// `None` once the reader knows of it.
     alarm: Option<Alarm>,
+    rerun: RerunFn,
     failures: Vec<String>,
 }
 
@@ -131,6 +142,7 @@ impl Dialogue {
                     let Some(report) = report else { bail!("the cluster has ended") };
                     self.report(report);
                 }
+                () = yield_now(), if self.monitor.is_searching() => self.monitor.continue_search(),
                 _ = ticks.tick() => self.monitor.pass_time(TICK),
             }
         }
@@ -152,6 +164,11 @@ impl Dialogue {
                 UiEffect::Request(request) => _ = self.link.requests.send(request),
                 UiEffect::StoreWins(new) => self.save_wins(new)?,
                 UiEffect::HandIn => self.monitor.hand_in(self.visit.stored_wins(), write_hand_in),
+                UiEffect::Export(export) => self.export(&export)?,
+                UiEffect::RunLive => {
+                    let result = self.rerun();
+                    self.monitor.tell(result);
+                }
                 // The commands for all others need the screen.
                 _ => {}
             }
@@ -166,6 +183,24 @@ impl Dialogue {
             notify(&shown::lines(&self.printer.encoded(complaint)));
         }
         printed
+    }
+
+    /// Writes an export to its file, or for the name `-` to standard output.
+    fn export(&mut self, export: &Export) -> Result<(), OutputError> {
+        match self.monitor.app().export_job(export.format)() {
+            Ok(text) if export.file.as_deref() == Some("-") => return print(&text),
+            text => self.monitor.tell(text.and_then(|text| write_export(export, &text))),
+        }
+        Ok(())
+    }
+
+    /// Repeats the displayed branch on another thread, since a cluster cannot start within this runtime.
+    fn rerun(&self) -> Result<String, String> {
+        let run = self.monitor.app().shown_branch();
+        let rerun = self.rerun;
+        let thread = std::thread::Builder::new().spawn(move || rerun(&run));
+        let thread = thread.map_err(|error| format!("cannot start a thread: {error}"))?;
+        thread.join().unwrap_or_else(|panic| resume_unwind(panic))
     }
 
     fn save_wins(&mut self, new: Wins) -> Result<(), OutputError> {

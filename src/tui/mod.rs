@@ -58,7 +58,6 @@ use crate::tui::terminal::TerminalScreen;
 use crate::tui::visit::{Visit, write_hand_in};
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::script::service::ScriptRequest;
-use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::Severity;
 use epaxos_screens::effect::UiEffect;
@@ -71,6 +70,7 @@ pub(crate) use crate::tui::log::log_layer;
 pub use crate::tui::log::log_pane;
 pub use crate::tui::options::MonitorOptions;
 pub(crate) use crate::tui::options::{Opening, RerunFn};
+pub(crate) use crate::tui::workers::write_export;
 
 /// Runs the monitor on a link until the user quits, and restores the terminal in every case. `setup` prepares the
 /// first screen. With a `host`, the user can start further clusters.
@@ -440,12 +440,12 @@ impl Monitor<'_> {
                 let job = self.app.export_job(export.format);
                 self.workers.export(export, job);
             }
-            UiEffect::CopyToken => self.workers.copy_token(self.branch()),
+            UiEffect::CopyToken => self.workers.copy_token(self.app.shown_branch()),
             UiEffect::Find => match self.app.context.prepare_search() {
                 Ok((search, cancelled)) => self.workers.search(search, cancelled),
                 Err(sentence) => self.app.context.notify(sentence, Severity::Bad),
             },
-            UiEffect::RunLive => self.workers.rerun(self.rerun, self.branch()),
+            UiEffect::RunLive => self.workers.rerun(self.rerun, self.app.shown_branch()),
             UiEffect::StoreWins(new) => match self.visit.save_wins(new) {
                 Ok(all) => self.app.add_wins(all),
                 Err(error) => self.app.context.notify(format!("{error:#}"), Severity::Bad),
@@ -462,12 +462,6 @@ impl Monitor<'_> {
             | UiEffect::CopyLink(_) => {}
         }
         Ok(())
-    }
-
-    /// Returns the current branch as a separate run.
-    fn branch(&self) -> RunTree {
-        let timeline = &self.app.context.timeline;
-        timeline.run_tree.extract(timeline.position().0)
     }
 
     /// Shows the result of a worker.

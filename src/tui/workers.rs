@@ -231,7 +231,8 @@ fn copy(text: &str) -> WorkerResult {
     })
 }
 
-fn write_export(target: &Export, text: &str) -> Result<String, String> {
+/// Writes the text of an export. Returns a sentence about the file.
+pub(crate) fn write_export(target: &Export, text: &str) -> Result<String, String> {
     let Export { format, .. } = *target;
     let file = match &target.file {
         None => write_numbered(Path::new("."), "epaxos", format.extension(), text)

@@ -117,3 +117,21 @@ fn every_command_can_select_the_first_endpoints_of_a_configuration() {
         run(at, line).code(2).stderr(contains("lists replicas 0 to 4"));
     }
 }
+
+#[test]
+fn a_pipe_searches_and_exports() {
+    let folder = tempfile::tempdir().unwrap();
+    let lines = "pause\nput x 1\nput x 2 @R4\nfind path=slow\nexport script found.txt\nexport dot -\n\
+                 run-live\nexport script found.txt\n";
+    let mut pipe = Command::new(program_path());
+    pipe.current_dir(folder.path()).env("XDG_CONFIG_HOME", folder.path());
+    pipe.env("XDG_STATE_HOME", folder.path());
+    pipe.write_stdin(lines)
+        .assert()
+        .code(1)
+        .stdout(contains("path=slow: found in"))
+        .stdout(contains("digraph"))
+        .stdout(contains("had the same result on gRPC"))
+        .stderr(contains("line 8: the file found.txt already exists"));
+    run(folder.path(), "run found.txt --lockstep").success().stdout(contains("slow path"));
+}

@@ -4,6 +4,7 @@
 mod course;
 mod turn;
 mod views;
+mod work;
 
 use std::collections::BTreeMap;
 use std::mem;
@@ -17,6 +18,7 @@ use crate::effect::UiEffect;
 use crate::overlay::Overlay;
 use crate::plain::course::{Course, steps};
 use crate::plain::turn::{Turn, Wait, describe_open};
+use crate::plain::work::Work;
 use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::Line;
@@ -33,6 +35,7 @@ pub struct PlainMonitor {
     app: App,
     course: Course,
     turn: Turn,
+    work: Work,
     stage: Stage,
     said: Vec<String>,
     /// The errors and warnings of a pipe, the tips, and the remarks of `hand in`.
@@ -83,6 +86,7 @@ impl PlainMonitor {
         let mut monitor = Self {
             course: Course::default(),
             turn: Turn::default(),
+            work: Work::default(),
             stage: Stage::Reading,
             said: if is_recording { steps(cx.view(), 0) } else { Vec::new() },
             complaints: Vec::new(),
@@ -128,7 +132,7 @@ impl PlainMonitor {
         match &report {
             Report::Answer(_) if !self.turn.is_over() => self.turn.restart(),
             Report::CommandOutput { result: Ok(lines), .. } if !lines.is_empty() => {
-                self.tell_answers()
+                self.tell_answers();
             }
             _ => {}
         }
@@ -140,6 +144,8 @@ impl PlainMonitor {
     pub fn pass_time(&mut self, time: Duration) {
         let hidden = self.app.hidden.iter_mut().map(|side| &mut side.context);
         hidden.chain([&mut self.app.context]).for_each(|cx| cx.extend_charts(time));
+        self.work.pass_time(&mut self.app, time);
+        self.tell_feedback();
         if !self.is_busy()
             && self.turn.pass(time)
             && let Some(open) = self.open_proposals()
@@ -149,7 +155,33 @@ impl PlainMonitor {
         self.check_turn();
     }
 
-    /// Returns the new effects: requests to the cluster, wins to store, and the wish to hand them in.
+    /// Whether the monitor needs calls of [`Self::continue_search`].
+    pub fn is_searching(&self) -> bool {
+        self.work.is_searching()
+    }
+
+    /// Does a slice of the search of `find`.
+    pub fn continue_search(&mut self) {
+        self.work.continue_search(&mut self.app);
+        self.finish_jobs();
+        self.tell_feedback();
+        self.check_turn();
+    }
+
+    /// Returns the app, from which the front end takes what an effect needs.
+    pub fn app(&self) -> &App {
+        &self.app
+    }
+
+    /// Tells the result of an effect, such as an export.
+    pub fn tell(&mut self, result: Result<String, String>) {
+        match result {
+            Ok(sentence) => self.said.push(sentence),
+            Err(error) => self.fail(&error),
+        }
+    }
+
+    /// Returns the new effects: requests to the cluster, and work with files or on another cluster.
     pub fn take_effects(&mut self) -> Vec<UiEffect> {
         let wins = self.app.store_new_wins();
         wins.into_iter().chain(mem::take(&mut self.effects)).collect()
@@ -165,9 +197,10 @@ impl PlainMonitor {
         mem::take(&mut self.complaints)
     }
 
-    /// Whether the cluster is still executing the last line.
+    /// Whether the last line is still being executed.
     fn is_busy(&self) -> bool {
-        !self.app.context.timeline.is_idle()
+        let cx = &self.app.context;
+        !cx.timeline.is_idle() || cx.awaits_goal() || self.is_searching()
     }
 
     /// Whether the effects of the last line are told, as far as the next line or the end must wait for them.
@@ -347,6 +380,7 @@ impl PlainMonitor {
         }
         let first = cx.view().log.len();
         let takes_steps = line.script().is_some()
+            || matches!(line.action, Action::Until(_))
             || line.key().is_some_and(UiCommand::changes_cluster)
             || matches!(line.action, Action::NextOr(_)) && !cx.settings.has_lessons;
         match (line.script().cloned(), line.key(), &line.action) {
@@ -357,8 +391,11 @@ impl PlainMonitor {
             (Some(command), ..) => cx.submit(command),
             (_, Some(UiCommand::Quit), _) => self.quit(self.wait()),
             (.., Action::HandIn) => self.effects.push(UiEffect::HandIn),
-            // Without arguments, these act on the selection of a screen.
-            (_, Some(command), _) if line.row.is_script() || command == UiCommand::WhatIf => {
+            // Without arguments, these act on the selection of a screen, or begin a line at its prompt.
+            (_, Some(command), _)
+                if line.row.is_script()
+                    || matches!(command, UiCommand::WhatIf | UiCommand::Export) =>
+            {
                 return Line::read(line.row, "").map(drop);
             }
             (_, Some(UiCommand::Answer(_)), _) => {
@@ -369,13 +406,17 @@ impl PlainMonitor {
             }
             _ => self.app.execute_line(line)?,
         }
-        while self.app.context.has_job() {
-            self.app.context.continue_job();
-        }
+        self.finish_jobs();
         if takes_steps {
             self.said.extend(steps(self.app.context.view(), first));
         }
         Ok(())
+    }
+
+    fn finish_jobs(&mut self) {
+        while self.app.context.has_job() {
+            self.app.context.continue_job();
+        }
     }
 
     /// Tells the message and the window of the app, and performs its effects.
@@ -409,6 +450,12 @@ impl PlainMonitor {
                         Err(error) => self.fail(&error),
                     }
                 }
+                UiEffect::Find => {
+                    if let Err(error) = self.work.begin_search(&mut self.app) {
+                        self.fail(&error);
+                    }
+                }
+                UiEffect::Export(_) | UiEffect::RunLive => self.effects.push(effect),
                 // The commands for all others need the screen.
                 _ => {}
             }

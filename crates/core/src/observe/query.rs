@@ -88,8 +88,8 @@ impl Query {
     /// Parses any text. A word that is not a valid term matches as text.
     pub fn parse(query: &str) -> Self {
         let term = |word: Word| {
-            let text = word.text();
-            let (negated, test) = split_negation(&text)?;
+            let unquoted = word.text();
+            let (negated, test) = split_negation(&unquoted)?;
             Some(QueryTerm { negated, test: Test::from(test.to_owned()) })
         };
         Self { terms: quoting::words(query).filter_map(term).collect() }

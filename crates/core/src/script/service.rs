@@ -85,7 +85,7 @@ impl Service {
     /// Executes one request, or one slice of a job. Returns the reports that follow those of the cluster.
     pub fn work(&mut self, cluster: &mut impl Cluster, clock: Clock) -> Vec<Report> {
         let reports = if let Some(urgent) = self.take_urgent(clock) {
-            self.overtake(cluster, urgent)
+            self.overtake(cluster, &urgent)
         } else if let Some(job) = self.job.take() {
             self.continue_job(cluster, job, clock)
         } else if let Some(request) = self.waiting.pop_front() {
@@ -113,7 +113,7 @@ impl Service {
         self.waiting.remove(self.waiting.iter().position(is_urgent)?)
     }
 
-    fn overtake(&mut self, cluster: &mut impl Cluster, request: ScriptRequest) -> Vec<Report> {
+    fn overtake(&mut self, cluster: &mut impl Cluster, request: &ScriptRequest) -> Vec<Report> {
         if request.order == Order::Cancel {
             return self.cancel();
         }

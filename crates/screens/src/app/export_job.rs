@@ -7,6 +7,12 @@ use epaxos_core::export::{Format, export, html, space_time};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 impl App {
+    /// Returns the displayed branch as a run of its own.
+    pub fn shown_branch(&self) -> RunTree {
+        let timeline = &self.context.timeline;
+        timeline.run_tree.extract(timeline.position().0)
+    }
+
     /// Returns the job that writes the displayed run in a format. It has its own copy of the run, so another
     /// thread can execute it.
     pub fn export_job(
@@ -25,7 +31,7 @@ impl App {
                 Box::new(move || Ok(export(format, &view)))
             }
             ExportFormat::Branch(format) => {
-                let run = run_tree.extract(branch);
+                let run = self.shown_branch();
                 Box::new(move || format.write(&run, BranchId::MAIN))
             }
             ExportFormat::Comparison => {

@@ -139,7 +139,7 @@ impl App {
     ) -> Result<(), String> {
         let cx = &mut self.context;
         match action {
-            Action::Script(command) => cx.execute_typed(command)?,
+            Action::Script(command) => cx.execute_typed(command),
             Action::Key(UiCommand::Now) | Action::Time(TimelineCommand::GoTo(Destination::Now))
                 if cx.way_back.is_some() =>
             {
@@ -207,7 +207,10 @@ impl App {
             None if self.context.settings.has_lessons => {
                 self.execute_named(UiCommand::NextPart, row)
             }
-            _ => self.context.execute_typed(command),
+            _ => {
+                self.context.execute_typed(command);
+                Ok(())
+            }
         }
     }
 

@@ -46,7 +46,7 @@ impl Observed {
             }
             Report::Submitted { .. } => self.requests.note_submission(self.proposals.submissions()),
             Report::Progress { request, progress } => {
-                self.requests.note_progress(request, progress)
+                self.requests.note_progress(request, progress);
             }
             Report::Refused(_) | Report::Answer(_) | Report::CommandOutput { .. } => {}
         }

@@ -146,7 +146,11 @@ impl Timeline {
     /// Processes a tick. Returns whether a cluster has become busy or idle.
     pub(super) fn tick_requests(&mut self) -> bool {
         let replayed = self.replay.iter_mut().map(|replay| &mut replay.observed);
-        replayed.chain(&mut self.live).fold(false, |changed, own| own.requests.tick() || changed)
+        let mut has_changed = false;
+        for observed in replayed.chain(&mut self.live) {
+            has_changed |= observed.requests.tick();
+        }
+        has_changed
     }
 
     /// Whether the live and the displayed cluster have processed all commands, or suspended them.

@@ -116,18 +116,18 @@ const QUESTIONS: &[Row] = &[
 const BREAKPOINTS: &[Row] = &[
     script("break").tab(tab::event),
     script("unbreak").tab(tab::event).when(When::Breakpoint),
-    on_screen("until")
+    anywhere("until")
         .about("path=P|component>N|phase(I)=P|noop|violation|TERM", "Run until a condition is true")
         .reads("until path=slow", |line| Ok(Action::Until(line.goal()?)))
         .tab(tab::goal),
-    on_screen("find")
+    anywhere("find")
         .about(
             "path=P|component>N|phase(I)=P|noop|violation|TERM",
             "Search for a schedule from here that makes a condition true, as a new branch",
         )
         .reads("find path=slow", |line| Ok(Action::Time(Time::Find(line.goal()?))))
         .tab(tab::goal),
-    on_screen("cancel")
+    anywhere("cancel")
         .about("", "Stop a long command, such as burst, sleep, find or until")
         .means(|| Action::Time(Time::Cancel)),
 ];
@@ -210,7 +210,7 @@ const PAST: &[Row] = &[
         .reads("delete-branch alt1", |line| {
             Ok(Action::Time(Time::Delete(line.needed_word("a branch")?)))
         }),
-    in_terminal("run-live")
+    in_process("run-live")
         .about("", "Repeat this branch on a new cluster over gRPC, and compare every state")
         .means(|| Action::Time(Time::RunLive)),
 ];
@@ -397,12 +397,12 @@ const FILES: &[Row] = &[
     in_terminal("save!")
         .about("FILE", "Save the screen, and replace an existing file")
         .reads("save! screen.svg", |line| readers::save(line, true)),
-    on_screen("export")
+    anywhere("export")
         .key(Key::Export)
         .about("FORMAT [FILE]", "Export as html, space-time, history, script or another format")
         .reads("export html run.html", |line| readers::export(line, false))
         .tab(tab::format),
-    in_terminal("export!")
+    in_process("export!")
         .about("FORMAT FILE", "Export, and replace an existing file")
         .reads("export! html run.html", |line| readers::export(line, true))
         .tab(tab::format),
@@ -429,10 +429,8 @@ const MONITOR: &[Row] = &[
         .about("", "Start again with a new, empty cluster")
         .means(|| Action::Reset)
         .when(When::Resettable),
-    Row::new(Needs::Process, "quit").key(Key::Quit).also(&["q"]),
-    Row::new(Needs::Process, "exit")
-        .about("", "Quit the monitor, as quit does")
-        .means(|| Action::Key(Key::Quit)),
+    in_process("quit").key(Key::Quit).also(&["q"]),
+    in_process("exit").about("", "Quit the monitor, as quit does").means(|| Action::Key(Key::Quit)),
 ];
 
 const MOVES: &[Row] = &[
@@ -471,4 +469,8 @@ const fn on_screen(name: &'static str) -> Row {
 
 const fn in_terminal(name: &'static str) -> Row {
     Row::new(Needs::Terminal, name)
+}
+
+const fn in_process(name: &'static str) -> Row {
+    Row::new(Needs::Process, name)
 }

@@ -2,6 +2,7 @@
 
 use epaxos_protocol::message::MessageKind;
 use epaxos_screens::ids::Screen;
+use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::checks::before_lost_choice;
 use crate::scripted_cluster::ScriptedCluster;
@@ -287,6 +288,10 @@ fn long_jobs_do_not_block_the_user() {
     };
     user.runs_jobs = false;
     typed(&mut user, "burst 400");
+    // The writes take four slices, and their messages more.
+    for _ in 0..3 {
+        user.send(ScreenEvent::ContinueJob);
+    }
     assert!(user.app.context.has_job());
     typed(&mut user, "put x 1");
     assert!(user.text().contains("burst 400 is still running"), "{}", user.text());

@@ -32,20 +32,7 @@ impl Lines {
         let mut said = Vec::new();
         for line in lines.split("; ") {
             self.monitor.enter(Some(line));
-            for effect in self.monitor.take_effects() {
-                match effect {
-                    UiEffect::Request(request) => {
-                        self.cluster
-                            .serve(&request)
-                            .into_iter()
-                            .for_each(|report| self.monitor.report(report));
-                    }
-                    UiEffect::HandIn => {
-                        self.monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()));
-                    }
-                    _ => {}
-                }
-            }
+            self.perform_effects();
             self.wait();
             said.extend(self.monitor.take_lines());
         }
@@ -61,6 +48,29 @@ impl Lines {
         self.monitor.finish().0
     }
 
+    fn perform_effects(&mut self) {
+        while let effects @ [_, ..] = &self.monitor.take_effects()[..] {
+            for effect in effects {
+                match effect {
+                    UiEffect::Request(request) => {
+                        let reports = self.cluster.serve(request);
+                        reports.into_iter().for_each(|report| self.monitor.report(report));
+                    }
+                    UiEffect::HandIn => {
+                        self.monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()));
+                    }
+                    UiEffect::Export(_) | UiEffect::RunLive => {
+                        self.monitor.tell(Ok("done".to_owned()))
+                    }
+                    _ => {}
+                }
+            }
+        }
+        while self.monitor.is_searching() {
+            self.monitor.continue_search();
+        }
+    }
+
     fn wait(&mut self) {
         let tick = Duration::from_millis(100);
         while !self.monitor.is_ready() {
@@ -71,6 +81,7 @@ impl Lines {
                 self.monitor.report(report);
             }
             self.monitor.pass_time(tick);
+            self.perform_effects();
         }
     }
 }
@@ -282,5 +293,22 @@ fn long_a_branch_names_an_answer_long_after_its_proposal() {
         assert!(user.enter(before).contains("Step 2100:"));
         let said = user.enter(repair);
         assert!(said.contains(expected) && !said.contains("script#"), "{said}");
+    }
+}
+
+#[test]
+fn until_gives_up_when_the_cluster_is_idle_or_after_a_limit() {
+    for (before, reason) in
+        [("put x 1", ", and the cluster is idle"), ("load 0.1/s", " within 30s")]
+    {
+        let mut user = pipe();
+        assert!(
+            user.enter(&format!("{before}; until path=slow; break"))
+                .ends_with("no breakpoint is set")
+        );
+        assert_eq!(
+            user.complaints(),
+            [format!("Error: line 2: path=slow was not reached{reason}")]
+        );
     }
 }

@@ -40,7 +40,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("sleep 1ms", ""),
     ("why R0.0", ""),
     ("observer R1", ""),
-    ("answered", "branch"),
+    ("answered", "release; run"),
     ("unbreak path=slow", "break path=slow"),
     ("until path=slow", ""),
     ("find path=slow", ""),

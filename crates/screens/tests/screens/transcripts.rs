@@ -191,3 +191,14 @@ fn a_retry_closes_its_request() {
          get x => get x = 1",
     );
 }
+
+#[test]
+fn until_stops_at_its_goal() {
+    agree(
+        "pause
+         put x 1
+         until phase(R0.0)=committed => committed at #4
+         answered
+         until noop =! noop was not reached",
+    );
+}

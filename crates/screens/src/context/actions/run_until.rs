@@ -1,5 +1,7 @@
 //! The command `until`: runs the live cluster or a branch until it reaches a goal.
 
+use std::time::Duration;
+
 use crate::context::actions::schedule_search::already_met;
 use crate::context::jobs::BranchAdvance;
 use crate::context::run_until::RunUntil;
@@ -7,6 +9,7 @@ use crate::context::{Context, Severity};
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::command::{ScriptCommand, StepCount};
+use epaxos_core::script::words::time_word;
 use epaxos_core::timeline::goal::Goal;
 
 impl Context {
@@ -29,15 +32,16 @@ impl Context {
             });
             return Ok(());
         }
-        self.start_until(goal)
+        self.start_until(goal);
+        Ok(())
     }
 
     /// Runs the live cluster. Sets a breakpoint if one can express the goal; otherwise the screen
     /// checks each new entry.
-    fn start_until(&mut self, goal: Goal) -> Result<(), String> {
+    fn start_until(&mut self, goal: Goal) {
         // The run ends with a pause.
         if !self.has_consent_to(&ScriptCommand::Pause) {
-            return Ok(());
+            return;
         }
         self.end_until();
         let mut unbreak = None;
@@ -61,7 +65,19 @@ impl Context {
             step,
             idle_at: None,
         });
-        Ok(())
+    }
+
+    /// Whether the live cluster runs until a goal.
+    pub(crate) fn awaits_goal(&self) -> bool {
+        self.jobs.until.is_some()
+    }
+
+    /// Ends a run that has taken too long for a front end in which nobody can cancel it.
+    pub(crate) fn give_up_goal(&mut self, waited: Duration) {
+        let Some(until) = &self.jobs.until else { return };
+        let message = format!("{} was not reached within {}", until.goal, time_word(waited));
+        self.end_until();
+        self.notify(message, Severity::Bad);
     }
 
     /// Ends the run, and removes its breakpoint.
@@ -131,14 +147,15 @@ impl Context {
         true
     }
 
-    /// Ends the run if the cluster is idle without reaching the goal: no message can move, no timer
-    /// or command is pending, and the last tick found the same.
-    pub(super) fn check_until_idle(&mut self) {
+    /// Ends the run if the cluster is idle without reaching the goal: no message can move, no timer,
+    /// command or load is pending, and the last tick found the same.
+    pub(crate) fn check_until_idle(&mut self) {
         let Some(until) = &self.jobs.until else { return };
         let view = &self.timeline.live_or_shown().view;
         let held_by_rule = |held: Option<HeldBy>| held == Some(HeldBy::Rule);
         let can_move = view.in_flight.iter().any(|flight| !held_by_rule(flight.held))
-            || view.replicas.iter().any(|replica| replica.up && replica.timer.is_some());
+            || view.replicas.iter().any(|replica| replica.up && replica.timer.is_some())
+            || view.load.is_some();
         let is_idle = !view.conditions.paused && !can_move && self.timeline.is_idle();
         let idle_at = is_idle.then(|| view.log.len());
         let goal = (idle_at.is_some() && until.idle_at == idle_at).then(|| until.goal.to_string());

@@ -6,8 +6,8 @@ use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
-    /// Executes a typed script command, or returns why it is invalid.
-    pub(crate) fn execute_typed(&mut self, command: ScriptCommand) -> Result<(), String> {
+    /// Executes a typed script command.
+    pub(crate) fn execute_typed(&mut self, command: ScriptCommand) {
         if let ScriptCommand::Inspect(Inspection::Why(question)) = command {
             self.feedback.message = None;
             if let Some(&id) = question.instances().first()
@@ -16,13 +16,12 @@ impl Context {
                 self.selection.select_for_answer(Some(id));
             }
             self.ask(question);
-            return Ok(());
+            return;
         }
         self.feedback.message = None;
         // As its key does, a step ends the playback.
         self.playback.on &= !matches!(command, ScriptCommand::Step(_));
         self.submit(command);
-        Ok(())
     }
 
     /// Explains a word of the glossary.

@@ -150,7 +150,9 @@ fn serve_subscriber(
         if service.is_busy() {
             let own = service.work(&mut cluster, Clock::Passed(worked - before));
             cluster.drain_inbox();
-            own.into_iter().for_each(|report| _ = reports.send(report));
+            for report in own {
+                _ = reports.send(report);
+            }
         }
         // A step may meet a breakpoint between requests. The monitor derives from the reports which
         // one.
