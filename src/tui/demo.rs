@@ -28,10 +28,10 @@ impl SeparateDemo {
 
     /// Processes the time or reports, with the clock and the size of the monitor `behind` the demo.
     pub(crate) fn update(&mut self, event: ScreenEvent, behind: &App) {
-        let area = behind.context.area;
+        let area = behind.context.surface.area;
         self.app.context.clock = behind.context.clock;
         let resize = ScreenEvent::Resize(area.width, area.height);
-        let resize = (self.app.context.area != area).then_some(resize);
+        let resize = (self.app.context.surface.area != area).then_some(resize);
         for event in resize.into_iter().chain([event]) {
             for effect in self.app.update(event) {
                 if let UiEffect::Request(request) = effect {

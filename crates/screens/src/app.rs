@@ -171,10 +171,10 @@ impl App {
         self.screens.follow_display(&self.context);
         self.follow_navigation();
         self.context.sync_answer(matches!(self.overlay, Some(Overlay::Why)));
-        self.context.key_route = self.key_route();
+        self.context.surface.key_route = self.key_route();
         self.screens.sync(&mut self.context);
         // The message depends on what the panes select, and their height on the message.
-        let rows = self.sentence_rows(self.context.area);
+        let rows = self.sentence_rows(self.context.surface.area);
         if std::mem::replace(&mut self.screens.sentence_rows, rows) != rows {
             self.screens.sync(&mut self.context);
         }

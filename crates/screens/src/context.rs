@@ -28,7 +28,9 @@ mod addressees;
 mod answers;
 pub(crate) mod challenge;
 mod chart_clock;
+pub(crate) mod course;
 mod demo;
+mod derived;
 mod doubts;
 pub(crate) mod failed_test;
 mod feedback;
@@ -46,40 +48,30 @@ mod replay;
 mod settings;
 pub(crate) mod showing;
 pub(crate) mod subject;
+mod surface;
 mod timers;
 mod waits;
 mod watching;
 
 use std::time::Duration;
 
-use ratatui::layout::Rect;
-
 use crate::command::UiCommand;
-use crate::context::answers::{Answers, ONE_LINE, ResultKind};
-use crate::context::challenge::ActiveChallenge;
-use crate::context::chart_clock::ChartClock;
+use crate::context::answers::{ONE_LINE, ResultKind};
 use crate::context::checks::Checks;
+use crate::context::course::Course;
 use crate::context::demo::Demo;
-use crate::context::digests::StoreDigests;
+use crate::context::derived::Derived;
 use crate::context::failed_test::FailedTest;
-use crate::context::held::HeldMessages;
 use crate::context::jobs::Jobs;
-use crate::context::key_route::KeyRoute;
-use crate::context::neighbourhood::Neighbourhood;
-use crate::context::offers::DrawnOffers;
-use crate::context::picture_clock::PictureClock;
 use crate::context::playback::Playback;
 use crate::context::player::Ahead;
 use crate::context::questions::QuestionSelection;
-use crate::context::requests::{Consent, PendingCommands};
+use crate::context::requests::PendingCommands;
 use crate::context::selection::Selection;
 use crate::context::showing::Showing;
-use crate::context::subject::Subject;
+use crate::context::surface::Surface;
 use crate::context::timeline::Timeline;
-use crate::context::timers::Timers;
 use crate::context::waits::Waits;
-use crate::context::watching::Watching;
-use crate::graph::shapes::DrawnShapes;
 use crate::keys::KeyContext;
 use crate::shell::front_end::FrontEnd;
 use crate::text;
@@ -88,7 +80,6 @@ use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 
@@ -113,43 +104,19 @@ pub struct Context {
     pub jobs: Jobs,
     /// The automatic playback.
     pub playback: Playback,
-    /// The digests of the stores.
-    pub digests: StoreDigests,
-    /// The number of held messages for each replica and link.
-    pub held: HeldMessages,
-    /// The instances around the selected one.
-    pub neighbourhood: Neighbourhood,
-    /// The area of the terminal.
-    pub area: Rect,
+    /// What several panes derive from the displayed cluster.
+    pub derived: Derived,
+    /// What the screen tells about itself.
+    pub surface: Surface,
     /// The time since the start, as of the present event. Without it, nothing moves.
     pub clock: Option<Duration>,
-    picture_clock: PictureClock,
-    pub(crate) charts: ChartClock,
-    /// The next timer of each replica.
-    pub(crate) timers: Timers,
     /// The demo, while it runs.
     pub(crate) demo: Option<Demo>,
-    /// The challenge that the displayed run belongs to.
-    pub(crate) challenge: Option<Box<ActiveChallenge>>,
+    pub(crate) course: Course,
     /// The test that the displayed run has failed.
     pub(crate) failed_test: Option<FailedTest>,
     /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
     pub(crate) way_back: Option<WayBack>,
-    consent: Consent,
-    /// The results of the latest commands.
-    pub(crate) answers: Answers,
-    /// The watch of a prefix.
-    pub(crate) watching: Watching,
-    /// The story of the selected instance.
-    pub(crate) subject: Subject,
-    /// Where keys go, for the hints.
-    pub(crate) key_route: KeyRoute,
-    /// The hints of the frame that is being drawn.
-    pub(crate) offers: DrawnOffers,
-    /// Its lines, if the front end paints them as vectors.
-    pub(crate) shapes: DrawnShapes,
-    /// The script commands that the present event has caused.
-    pub(crate) submitted: Vec<ScriptCommand>,
 }
 
 impl Context {
@@ -163,26 +130,13 @@ impl Context {
             feedback: Feedback::default(),
             jobs: Jobs::default(),
             playback: Playback::default(),
-            digests: StoreDigests::default(),
-            held: HeldMessages::default(),
-            neighbourhood: Neighbourhood::default(),
-            area: Rect::ZERO,
+            derived: Derived::default(),
+            surface: Surface::default(),
             clock: None,
-            picture_clock: PictureClock::default(),
-            charts: ChartClock::default(),
-            timers: Timers::default(),
             demo: None,
-            challenge: None,
+            course: Course::default(),
             failed_test: None,
             way_back: None,
-            consent: Consent::default(),
-            answers: Answers::default(),
-            watching: Watching::default(),
-            subject: Subject::default(),
-            key_route: KeyRoute::default(),
-            offers: DrawnOffers::default(),
-            shapes: DrawnShapes::default(),
-            submitted: Vec::new(),
         }
     }
 
@@ -216,7 +170,7 @@ impl Context {
         let Some(replay) = &self.timeline.replay else {
             return if self.demo.is_some() { Showing::Demo } else { Showing::Live };
         };
-        match &self.challenge {
+        match &self.course.challenge {
             Some(active) if active.shows_own_moves() => Showing::Challenge,
             Some(_) => Showing::Solution,
             None if self.timeline.is_in_lesson() => Showing::Lesson(self.timeline.quiz),
@@ -233,7 +187,7 @@ impl Context {
     pub(crate) fn waits(&self) -> Waits<'_> {
         Waits {
             view: self.view(),
-            timers: &self.timers,
+            timers: &self.derived.timers,
             is_own: !self.showing().is_live() || !self.is_elsewhere(),
             // In a lesson or a challenge, a countdown would give the answer away.
             is_shown: self.has_real_time() && self.ahead() == Ahead::Time,
@@ -323,7 +277,7 @@ impl Context {
     pub fn show_result(&mut self, title: String, output: ScriptResult) {
         match output {
             Err(sentence) => {
-                self.answers.add_error(sentence.clone());
+                self.feedback.answers.add_error(sentence.clone());
                 self.notify(sentence, Severity::Bad);
             }
             Ok(lines) => match lines.as_slice() {
@@ -332,8 +286,8 @@ impl Context {
                     self.show_line(line.clone(), ResultKind::Remark);
                 }
                 _ => {
-                    self.answers.add_output(title, lines);
-                    self.feedback.output = self.answers.window();
+                    self.feedback.answers.add_output(title, lines);
+                    self.feedback.output = self.feedback.answers.window();
                 }
             },
         }
@@ -341,11 +295,11 @@ impl Context {
 
     /// Shows a result of one line, together with the others of the same input.
     fn show_line(&mut self, line: String, kind: ResultKind) {
-        self.answers.add(line, kind);
-        let (message, severity) = self.answers.message();
+        self.feedback.answers.add(line, kind);
+        let (message, severity) = self.feedback.answers.message();
         self.notify(message, severity);
-        if self.answers.overflow() {
-            self.feedback.output = self.answers.window();
+        if self.feedback.answers.overflow() {
+            self.feedback.output = self.feedback.answers.window();
         }
     }
 
@@ -353,13 +307,13 @@ impl Context {
     pub(crate) fn sync(&mut self) {
         self.sync_challenge();
         self.timeline.sync_film();
-        self.held.sync(self.timeline.view());
-        self.watching.sync(self.timeline.view(), self.timeline.switches);
+        self.derived.held.sync(self.timeline.view());
+        self.derived.watching.sync(self.timeline.view(), self.timeline.switches);
         self.selection.sync(self.timeline.view());
         self.sync_clocks();
         self.sync_subject();
         self.report_fates();
-        self.neighbourhood.follow(
+        self.derived.neighbourhood.follow(
             self.timeline.view(),
             self.selection.instance,
             self.selection.observer,

@@ -21,9 +21,9 @@ impl App {
     /// Processes an event, and returns the actions to perform outside the screen.
     pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
         let before = self.context.feedback.revision;
-        self.context.submitted.clear();
+        self.context.feedback.submitted.clear();
         if let Some(now) = self.context.clock {
-            let passed = self.context.charts.advance(now);
+            let passed = self.context.derived.charts.advance(now);
             self.context.extend_charts(passed);
         }
         let mut hidden = self.hidden.as_deref_mut().filter(|side| side.is_home());
@@ -109,7 +109,7 @@ impl App {
         // The demo has hidden the tips.
         let ends_tips = event.is_input() && !has_ended_demo;
         if event.is_input() {
-            self.context.answers.begin();
+            self.context.feedback.answers.begin();
             self.echoed = None;
         }
         match event {
@@ -118,7 +118,7 @@ impl App {
             ScreenEvent::Mouse(_) if has_ended_demo && offer.is_none() => {}
             ScreenEvent::Mouse(mouse) => {
                 keys::interrupt(self);
-                self.context.submitted.clear();
+                self.context.feedback.submitted.clear();
                 mouse::on_mouse(self, mouse, offer);
             }
             ScreenEvent::Paste(text) => {
@@ -131,7 +131,7 @@ impl App {
                 keys::release_due(self);
             }
             ScreenEvent::Resize(width, height) => {
-                self.context.area = Rect::new(0, 0, width, height);
+                self.context.surface.area = Rect::new(0, 0, width, height);
             }
             ScreenEvent::Reports(reports) => self.context.on_reports(reports),
             ScreenEvent::Execute(command) => self.execute(command),

@@ -106,7 +106,7 @@ impl Outline {
             None if is_lesson => Region::Lesson,
             None => Region::Panes,
         };
-        (Self { regions, field: field(app), focus, has_panes }, cx.offers.take())
+        (Self { regions, field: field(app), focus, has_panes }, cx.surface.offers.take())
     }
 }
 

@@ -77,7 +77,7 @@ impl Overlay {
         match self {
             Self::Palette(palette) => palette.go(to),
             Self::Output(output) => {
-                let rows = most_rows(cx.area).height;
+                let rows = most_rows(cx.surface.area).height;
                 output.place.scroll(to.by(usize::from(rows)));
             }
             Self::Why => cx.move_in_answer(to),
@@ -96,7 +96,8 @@ impl Overlay {
     /// Adapts the content to the size of the terminal.
     pub(crate) fn sync(&mut self, cx: &Context) {
         let is_palette = matches!(self, Self::Palette(_));
-        let rows = if is_palette { inner(window(cx.area)) } else { most_rows(cx.area) };
+        let rows =
+            if is_palette { inner(window(cx.surface.area)) } else { most_rows(cx.surface.area) };
         let (width, height) = (usize::from(rows.width), usize::from(rows.height));
         match self {
             Self::Palette(palette) => palette.resize(width, height.saturating_sub(2)),
@@ -107,7 +108,7 @@ impl Overlay {
 
     /// Processes a click.
     pub(crate) fn click(&mut self, at: Position, cx: &Context) -> WindowClick {
-        let area = self.area(cx.area, cx);
+        let area = self.area(cx.surface.area, cx);
         if !area.contains(at) {
             return WindowClick::Close;
         }
@@ -173,7 +174,7 @@ fn framed(
     mut own: Vec<Offer>,
 ) -> Rect {
     frame.render_widget(Clear, area);
-    cx.offers.cover(area);
+    cx.surface.offers.cover(area);
     own.push(cx.offer(UiCommand::Back, "close"));
     let remark = format!("{remark}  {}", offers::joined(&own));
     let remark = remark.trim_start();

@@ -287,7 +287,7 @@ impl PlainMonitor {
     }
 
     fn tell_answers(&mut self) {
-        for answer in mem::take(&mut self.app.home_mut().answers.untold) {
+        for answer in mem::take(&mut self.app.home_mut().feedback.answers.untold) {
             if let Ok(outcome) = &answer.result {
                 self.said.push(format!("{} = {outcome}", answer.proposal.operation));
             } else {
@@ -422,7 +422,7 @@ impl PlainMonitor {
     /// Tells the message and the window of the app, and performs its effects.
     fn tell_feedback(&mut self) {
         let cx = &mut self.app.context;
-        cx.answers.begin();
+        cx.feedback.answers.begin();
         let is_breakpoint =
             |text: &str| cx.timeline.stopped.as_ref().is_some_and(|hit| hit.to_string() == text);
         match cx.feedback.message.take() {

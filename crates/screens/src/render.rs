@@ -29,7 +29,7 @@ pub fn render(frame: &mut Frame, app: &App) {
     let cx = &app.context;
     // A front end may have changed the message since the last event.
     let layout = app.screens.layout_with_message(area, app.sentence_rows(area), cx);
-    cx.offers.take();
+    cx.surface.offers.take();
     if layout.size == SizeClass::None {
         too_small(frame, area, cx.front_end());
     } else {
@@ -53,7 +53,7 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
     prompt_row::render(frame, layout.prompt, app);
     // Only the player and the key bar work beside a window that has the focus.
     if app.focused_window().is_some() {
-        app.context.offers.take();
+        app.context.surface.offers.take();
     }
     player::render_controls(frame, layout.timeline, app);
     if !layout.hints.is_empty() {
@@ -68,7 +68,7 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
 
 /// Draws the whole screen into memory.
 pub(crate) fn to_buffer(app: &App) -> Buffer {
-    let area = app.context.area;
+    let area = app.context.surface.area;
     let backend = TestBackend::new(area.width, area.height);
     let mut terminal = Terminal::new(backend).expect("a buffer never fails");
     terminal.draw(|frame| render(frame, app)).expect("a buffer never fails");
@@ -78,7 +78,7 @@ pub(crate) fn to_buffer(app: &App) -> Buffer {
 /// Returns all offers on the screen, in the order of drawing. This takes as long as a frame.
 pub fn offers(app: &App) -> Vec<Offer> {
     to_buffer(app);
-    app.context.offers.take()
+    app.context.surface.offers.take()
 }
 
 /// Returns the offer at a position.

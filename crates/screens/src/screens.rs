@@ -135,7 +135,7 @@ impl Screens {
 
     /// Returns the layout of the terminal.
     pub fn layout(&self, cx: &Context) -> Layout {
-        self.layout_of(cx.area, cx)
+        self.layout_of(cx.surface.area, cx)
     }
 
     /// Returns the layout for an area of another size.

@@ -178,7 +178,10 @@ impl Monitor {
         app.context.settings =
             MonitorSettings { has_lessons: false, presenting, ..before.context.settings.clone() };
         app.adopt_progress(before.context.settings.lessons.clone());
-        app.update(ScreenEvent::Resize(before.context.area.width, before.context.area.height));
+        app.update(ScreenEvent::Resize(
+            before.context.surface.area.width,
+            before.context.surface.area.height,
+        ));
         app.prompt = before.prompt.clone();
     }
 
@@ -292,7 +295,7 @@ impl Monitor {
                 }
                 UiEffect::Demo => {
                     let (mut demo, area) =
-                        (Run::new(app.demo_beside(config.clone())), app.context.area);
+                        (Run::new(app.demo_beside(config.clone())), app.context.surface.area);
                     demo.start_cluster(config);
                     demo.update(ScreenEvent::Resize(area.width, area.height));
                     (self.demo, self.switches) = (Some(demo), self.switches + 1);

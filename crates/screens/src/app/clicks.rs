@@ -83,7 +83,8 @@ impl App {
 
     /// Shows the script commands that the present click has caused. Returns whether there are any.
     pub(crate) fn echo_submitted(&mut self) -> bool {
-        let lines: Vec<String> = self.context.submitted.iter().map(ToString::to_string).collect();
+        let lines: Vec<String> =
+            self.context.feedback.submitted.iter().map(ToString::to_string).collect();
         self.echo(&lines);
         !lines.is_empty()
     }

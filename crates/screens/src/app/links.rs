@@ -36,7 +36,7 @@ impl App {
         };
         let fragment = link::fragment_of(&cx.timeline.run_tree, branch, at)?;
         // A run under the real rule is no attempt at its challenge.
-        let belongs = cx.challenge.is_none() || cx.challenge_in_force().is_some();
+        let belongs = cx.course.challenge.is_none() || cx.challenge_in_force().is_some();
         Ok(match self.linked_lesson() {
             Some(lesson) if belongs => lesson.added_to(&fragment),
             _ => fragment,

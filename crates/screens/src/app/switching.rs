@@ -47,7 +47,7 @@ impl App {
         if to.front_end().is_in_browser() {
             to.settings.presenting = was_presenting;
         }
-        (to.area, to.clock) = (from.area, from.clock);
+        (to.surface.area, to.clock) = (from.surface.area, from.clock);
         to.feedback.effects.splice(0..0, mem::take(&mut from.feedback.effects));
         to.feedback.revision = to.feedback.revision.max(from.feedback.revision) + 1;
         (from.feedback.message, from.playback.on) = (None, false);

@@ -35,7 +35,7 @@ impl App {
 
     pub(super) fn keep_win(&mut self) {
         let is_in_browser = self.context.front_end().is_in_browser();
-        let Some(active) = &mut self.context.challenge else { return };
+        let Some(active) = &mut self.context.course.challenge else { return };
         let Some(attempt) = active.new_win.take() else { return };
         match packed(&active.name, &attempt, is_in_browser) {
             Ok(run) => {

@@ -39,7 +39,8 @@ impl Context {
         self.cancel_search();
         let config = ClusterConfig { endpoints: Vec::new(), ..config };
         let mut fresh = Context::new(config.clone(), self.settings.clone());
-        (fresh.area, fresh.clock, fresh.way_back) = (self.area, self.clock, self.way_back);
+        (fresh.surface.area, fresh.clock, fresh.way_back) =
+            (self.surface.area, self.clock, self.way_back);
         fresh.timeline.switches = self.timeline.switches + 1;
         fresh.feedback.effects = std::mem::take(&mut self.feedback.effects);
         fresh.feedback.revision = self.feedback.revision + 1;
@@ -50,11 +51,11 @@ impl Context {
 
     /// Processes the time since the start. Returns what has changed.
     pub(crate) fn tick(&mut self, now: Duration) -> Ticked {
-        let passed = self.charts.advance(now);
+        let passed = self.derived.charts.advance(now);
         self.extend_charts(passed);
         self.run_branch();
-        self.charts.tick(self.timeline.view(), &self.timeline.live_or_shown().view);
-        let stores = self.digests.tick(self.timeline.view(), now);
+        self.derived.charts.tick(self.timeline.view(), &self.timeline.live_or_shown().view);
+        let stores = self.derived.digests.tick(self.timeline.view(), now);
         let checks = self.timeline.shown_mut().checks.tick(now);
         self.report_violation();
         self.playback.tick();
@@ -62,7 +63,7 @@ impl Context {
             self.timeline.shown_mut().requests.preview.forget();
         }
         let busy = self.timeline.tick_requests();
-        let has_forgotten = self.answers.tick(now);
+        let has_forgotten = self.feedback.answers.tick(now);
         self.feedback.revision += u64::from(busy || has_forgotten);
         self.check_until_idle();
         self.play_next_step(now);
@@ -70,6 +71,6 @@ impl Context {
         self.sync_clocks();
         self.sync_subject();
         self.feedback.revision += u64::from(self.waits().next_actor().is_some());
-        Ticked { now: self.picture_clock.at(now), stores, checks }
+        Ticked { now: self.derived.picture_clock.at(now), stores, checks }
     }
 }

@@ -1,8 +1,11 @@
 //! What the shared state reports: messages to the user, and requests to the screen.
 
+use crate::context::answers::Answers;
+use crate::context::requests::Consent;
 use crate::effect::UiEffect;
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::observe::log::EntryId;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_protocol::id::MessageId;
 
 /// The severity of a message, which determines its colour.
@@ -35,6 +38,11 @@ pub struct Feedback {
     /// A number that grows with every visible change, except changes of the view, which has its own
     /// version.
     pub revision: u64,
+    /// The results of the latest commands.
+    pub(crate) answers: Answers,
+    /// The script commands that the present event has caused.
+    pub(crate) submitted: Vec<ScriptCommand>,
+    pub(super) consent: Consent,
 }
 
 /// A request to the screen. The screen knows which pane shows what.

@@ -8,7 +8,7 @@ use epaxos_protocol::id::InstanceId;
 /// Returns the command that the story names, and the number of further ones.
 pub(crate) fn of(id: InstanceId, payload: &Payload, cx: &Context) -> String {
     match (
-        namesake(payload, cx.subject.counterpart(id, cx.selection.instance, cx.view())),
+        namesake(payload, cx.derived.subject.counterpart(id, cx.selection.instance, cx.view())),
         payload.commands().len(),
     ) {
         (Some(command), count @ 2..) => format!("{command} +{}", count - 1),

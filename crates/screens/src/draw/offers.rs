@@ -67,7 +67,7 @@ fn register(frame: &mut Frame, area: Rect, offer: Offer, cx: &Context) {
     let keys = columns(&offer.shown_keys());
     let marked = if keys == 0 { area } else { split(area, keys).0 };
     frame.buffer_mut().set_style(marked, cx.theme().accent());
-    cx.offers.add(offer, area);
+    cx.surface.offers.add(offer, area);
 }
 
 /// Returns the width of a text.

@@ -18,7 +18,7 @@ pub(crate) fn lines(
 ) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let countdown = own_countdown(cx);
-    let mut sentences = cx.subject.story_lines();
+    let mut sentences = cx.derived.subject.story_lines();
     sentences.extend(countdown.as_deref().map(|sentence| (sentence, true)));
     let last = sentences.len().saturating_sub(1);
     let reason = sentences.iter().rposition(|(_, is_reason)| *is_reason);
@@ -65,12 +65,12 @@ fn in_one_row(sentence: &str, columns: usize) -> String {
 /// Says what the first awaited timer will do, if that concerns the command of the story.
 fn own_countdown(cx: &Context) -> Option<String> {
     let (about, sentence) = cx.waits().countdown_sentence()?;
-    (about == Some(cx.subject.story()?.id)).then_some(sentence)
+    (about == Some(cx.derived.subject.story()?.id)).then_some(sentence)
 }
 
 /// Says what the first awaited timer will do, if that is no part of the story. It names its own command.
 pub(crate) fn other_countdown(cx: &Context) -> Option<String> {
-    let story = cx.subject.story()?;
+    let story = cx.derived.subject.story()?;
     let (about, sentence) =
         cx.waits().countdown_sentence().filter(|(about, _)| *about != Some(story.id))?;
     let Some(id) = about else { return Some(sentence) };

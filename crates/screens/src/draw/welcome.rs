@@ -100,7 +100,7 @@ fn render_column(frame: &mut Frame, area: Rect, invitations: &[Invitation], cx: 
             row.push_span(effect.as_str());
         }
         frame.render_widget(row, cells);
-        cx.offers.add(Offer::line(line), cells);
+        cx.surface.offers.add(Offer::line(line), cells);
     }
 }
 

@@ -32,7 +32,7 @@ impl App {
         }
         self.clicked = None;
         self.context.playback.release_step_key();
-        self.context.submitted.clear();
+        self.context.feedback.submitted.clear();
         self.accept(offer);
         // The window of a button gets the focus, so that a screen reader reads it.
         if region != Region::Window && matches!(self.overlay, Some(Overlay::Why)) {

@@ -34,7 +34,7 @@ impl Pane for ChartsPane {
 
     /// The time axis and the rate follow the clock.
     fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
-        cx.charts.has_moved
+        cx.derived.charts.has_moved
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {

@@ -102,7 +102,7 @@ impl Pane for ClusterPane {
     }
 
     fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
-        self.has_cards && cx.timers.is_running()
+        self.has_cards && cx.derived.timers.is_running()
     }
 
     fn is_moving(&self) -> bool {
@@ -177,7 +177,7 @@ impl Pane for ClusterPane {
         let markers = self.markers(&map, cx);
         links::render(frame, &map, &markers, self.link.filter(|_| place.framed), cx);
         self.border.render(frame, theme.bad());
-        if cx.shapes.are_wanted() {
+        if cx.surface.shapes.are_wanted() {
             for disc in discs::of(&map, &markers, cx) {
                 disc.draw(&map, cx);
             }
@@ -266,7 +266,7 @@ impl ClusterPane {
             } else {
                 let width = u16::try_from(name.width()).unwrap_or_default() + 2;
                 let around = map.cells(map.point(id), Size::new(width, 1));
-                cx.shapes.add(Shape::frame(around, cx.theme().dim()));
+                cx.surface.shapes.add(Shape::frame(around, cx.theme().dim()));
                 map.put(frame, map.point(id), name);
             }
         }

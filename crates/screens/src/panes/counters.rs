@@ -32,7 +32,7 @@ impl Pane for CountersPane {
     fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
         let series = &cx.view().series;
         let now = series.present().as_secs();
-        cx.charts.has_moved
+        cx.derived.charts.has_moved
             && series.steps_until(now.saturating_sub(SECONDS + 1)) < cx.view().log.len()
     }
 

@@ -130,7 +130,7 @@ impl Pane for GraphPane {
             UiCommand::WalkForward => self.diagram.go(Movement::Right, place, cx),
             UiCommand::WalkBack => self.diagram.go(Movement::Left, place, cx),
             UiCommand::ZoomIn | UiCommand::ZoomOut => {
-                cx.neighbourhood.change_depth(command == UiCommand::ZoomIn);
+                cx.derived.neighbourhood.change_depth(command == UiCommand::ZoomIn);
             }
             _ => return Handled::Ignored,
         }

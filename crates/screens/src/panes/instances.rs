@@ -305,7 +305,7 @@ fn leader_cells(cx: &Context, leader: ReplicaId, size: SizeClass) -> Vec<Span<'s
     if size == SizeClass::Large {
         return vec![cell(&name, lead(size), theme.text())];
     }
-    let inbox = cx.held.to(leader);
+    let inbox = cx.derived.held.to(leader);
     let waiting = if inbox == 0 { theme.dim() } else { theme.notable() };
     let here = if cx.selection.target == leader { theme.strong() } else { theme.text() };
     let up = cx.view().replica(leader).up;

@@ -57,7 +57,7 @@ impl Pane for ReplicasPane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         if !place.area.is_empty() {
-            cx.digests.sync(cx.timeline.view(), cx.timeline.switches);
+            cx.derived.digests.sync(cx.timeline.view(), cx.timeline.switches);
         }
         self.list.selected = self.list.selected.min(cx.replicas() - 1);
         self.list.keep_in_view(cx.replicas(), place.height(HEADINGS));
@@ -117,7 +117,7 @@ impl Pane for ReplicasPane {
         let phases = Phase::ALL.into_iter().filter(|phase| *phase != Phase::Initial);
         let phases = phases.filter(|phase| *phase != Phase::Executed || !cx.view().config.external);
         let counts = phases.map(|phase| format!("{} {phase}", replica.in_phase(phase)));
-        let inbox = cx.held.to(id);
+        let inbox = cx.derived.held.to(id);
         let timer = replica.timer.map_or_else(String::new, |(_, timer)| format!(", next {timer}"));
         let counts = counts.collect::<Vec<_>>().join(", ");
         Some(format!("{id} {endpoint} {up}: {counts}; {inbox} held for it{timer}"))
@@ -179,7 +179,7 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
         if replica.up { whole(place, 5, theme.dim()) } else { whole("DOWN", 5, theme.bad()) },
     ];
     spans.extend(counts(cx, id, [3, 4, 4, 5]));
-    let inbox = cx.held.to(id);
+    let inbox = cx.derived.held.to(id);
     let waiting = if inbox == 0 { theme.dim() } else { theme.notable() };
     spans.push(number(&brief(inbox, 6), 6, waiting));
     let (timer, style) = match (replica.lagging, replica.timer) {
@@ -196,7 +196,7 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
     spans.extend([Span::raw(" "), whole(&timer, 14, style)]);
     let now = if cx.view().config.external { "?".to_owned() } else { clock(replica.now.0) };
     spans.push(number(&now, 8, theme.dim()));
-    let digest = cx.digests.of(id).unwrap_or_default();
+    let digest = cx.derived.digests.of(id).unwrap_or_default();
     spans.extend([Span::raw(" "), whole(&digest, 5, theme.dim())]);
     row_of(theme, spans, selected && focused)
 }

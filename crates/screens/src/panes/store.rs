@@ -36,12 +36,12 @@ pub struct StorePane {
 impl StorePane {
     /// Returns the displayed keys.
     fn keys<'a>(&'a self, cx: &'a Context) -> &'a [Key] {
-        if self.filter.is_active() { &self.matches } else { cx.digests.keys() }
+        if self.filter.is_active() { &self.matches } else { cx.derived.digests.keys() }
     }
 
     /// Filters the keys again if they have changed.
     fn find_matches(&mut self, cx: &Context) {
-        let now = Some((cx.timeline.switches, cx.digests.keys_at()));
+        let now = Some((cx.timeline.switches, cx.derived.digests.keys_at()));
         if self.matched_at == now {
             return;
         }
@@ -49,7 +49,7 @@ impl StorePane {
         self.matches.clear();
         if self.filter.is_active() {
             let query = self.filter.query();
-            let keys = cx.digests.keys().iter();
+            let keys = cx.derived.digests.keys().iter();
             let matches =
                 keys.filter(|key| query.matches(&EventFields::of_key(key), || key.to_string()));
             self.matches.extend(matches.cloned());
@@ -64,7 +64,7 @@ impl Pane for StorePane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         if !place.area.is_empty() {
-            cx.digests.sync(cx.timeline.view(), cx.timeline.switches);
+            cx.derived.digests.sync(cx.timeline.view(), cx.timeline.switches);
         }
         self.find_matches(cx);
         let rows = place.height(HEADINGS);
@@ -129,8 +129,9 @@ impl Pane for StorePane {
             return draw_lines(frame, rows, lines.collect());
         }
         let keys = self.keys(cx);
-        let stores = if cx.digests.all_equal() { "all stores equal" } else { "stores differ" };
-        let remark = match cx.digests.omitted() {
+        let stores =
+            if cx.derived.digests.all_equal() { "all stores equal" } else { "stores differ" };
+        let remark = match cx.derived.digests.omitted() {
             0 => format!("{}, {stores}", counted(keys.len(), "key")),
             omitted => format!("a part: {}, {omitted} left out", counted(keys.len(), "key")),
         };
@@ -144,12 +145,13 @@ impl Pane for StorePane {
                 .view()
                 .member_state(id)
                 .filter(|_| !cx.view().replica(id).membership.is_member());
-            let digest = outside.map(|it| it.to_string()).or(cx.digests.of(id)).unwrap_or_default();
+            let digest =
+                outside.map(|it| it.to_string()).or(cx.derived.digests.of(id)).unwrap_or_default();
             titles.push(cell(&format!("{id} {digest}"), columns.value, theme.heading()));
         }
         draw_lines(frame, heading, vec![Line::from(titles)]);
         if keys.is_empty() {
-            let hint = match cx.digests.omitted() {
+            let hint = match cx.derived.digests.omitted() {
                 0 => "   Nothing has been written yet.",
                 _ => "   The stores are large. A key appears here when it is written.",
             };

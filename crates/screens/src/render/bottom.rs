@@ -85,7 +85,8 @@ fn lines(sentence: &str, width: u16, app: &App) -> Vec<String> {
 /// Returns the answers before a message, the newest first, as many as fit.
 fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
     let mut fitting = None;
-    for answer in app.context.answers.beside(app.context.timeline.shown_source(), message) {
+    for answer in app.context.feedback.answers.beside(app.context.timeline.shown_source(), message)
+    {
         let answer = text::cut(answer, EARLIER_ANSWER_MAX);
         let longer = match &fitting {
             None => format!("earlier: {answer}"),
@@ -102,7 +103,7 @@ fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
 /// Returns the answers before the last message, for a web page. A screen reader does not repeat an item.
 pub(crate) fn earlier_block(app: &App) -> Option<Block> {
     let (sentence, _) = message(app).unwrap_or_default();
-    let words = earlier(app, &sentence, app.context.area.width.into())?;
+    let words = earlier(app, &sentence, app.context.surface.area.width.into())?;
     Some(Block::new(BlockKind::Item, [Piece::Text(words, app.context.theme().dim())]))
 }
 
@@ -114,7 +115,7 @@ const EARLIER_ANSWER_MAX: usize = 40;
 
 /// Returns the last message, for a web page.
 pub(crate) fn block(app: &App) -> Option<Block> {
-    let (sentence, style) = message(app).or_else(|| remark(app, app.context.area, 1))?;
+    let (sentence, style) = message(app).or_else(|| remark(app, app.context.surface.area, 1))?;
     Some(
         Block::paragraph(text::cut(&sentence, UNWRAPPED), style)
             .with_offers(offers_in_messages(app)),
@@ -130,7 +131,7 @@ fn message(app: &App) -> Option<(String, Style)> {
     if let (Showing::Demo, Some(demo)) = (cx.showing(), &cx.demo) {
         return Some((demo.sentence.clone(), theme.strong()));
     }
-    let news = cx.watching.news();
+    let news = cx.derived.watching.news();
     let (said, style) = match (app.edited_line().and_then(Prompt::error), &cx.feedback.message) {
         (Some(error), _) => {
             return Some((format!("! {}", error.message), theme.bad()));
@@ -155,7 +156,7 @@ fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style
         return Some((sentence, cx.theme().notable()));
     }
     // At the prompt, the earlier answers matter more than the selection.
-    let has_answers = !app.shows_selection() && !cx.answers.is_empty();
+    let has_answers = !app.shows_selection() && !cx.feedback.answers.is_empty();
     if narration_rows > 0 || has_answers || !app.screens.needs_summary(screen, cx) {
         return None;
     }

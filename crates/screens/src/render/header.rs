@@ -490,13 +490,13 @@ pub(crate) fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Con
         let own;
         (own, rest) = split(split(rest, 1).1, offers::columns(&tab));
         frame.render_widget(Line::styled(tab, style), own);
-        cx.offers.add(tab_offer(screen, cx), own);
+        cx.surface.offers.add(tab_offer(screen, cx), own);
     }
 }
 
 /// Returns the tabs, for a web page.
 pub(crate) fn tab_block(shown: Screen, cx: &Context) -> Block {
-    let screens = tabs(shown, cx.area, cx).into_iter().map(|(screen, _)| screen);
+    let screens = tabs(shown, cx.surface.area, cx).into_iter().map(|(screen, _)| screen);
     Block::new(
         BlockKind::Offers,
         screens.map(|screen| Piece::selectable(tab_offer(screen, cx), screen == shown)),

@@ -38,12 +38,12 @@ fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
 /// Returns the hints of the keys that work now.
 pub(crate) fn all(app: &App) -> Vec<Offer> {
     if !app.is_at_empty_prompt() {
-        return of_contexts(app, app.key_contexts(), &app.context.key_route);
+        return of_contexts(app, app.key_contexts(), &app.context.surface.key_route);
     }
     let mut hints = at_empty_prompt(app);
     if app.has_pointed && app.overlay.is_none() {
         // The clicked pane offers its actions to the mouse, since their letters are text now.
-        let route = app.context.key_route.in_panes();
+        let route = app.context.surface.key_route.in_panes();
         let mut clickable = of_contexts(app, route.panes.clone(), &route);
         clickable.retain(|own| {
             own.command() != Some(UiCommand::FocusNext)
@@ -130,7 +130,7 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
     let shared = [Now, Present, OpenPalette];
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
-    hints.extend(bindings.filter_map(|binding| hint(app, binding, &cx.key_route)));
+    hints.extend(bindings.filter_map(|binding| hint(app, binding, &cx.surface.key_route)));
     let back = if app.overlay.is_some() { "close" } else { "pane" };
     let own = [(Back, back), (Complete, "complete"), (HistoryBack, "history")];
     hints.extend(own.map(|(command, words)| cx.offer(command, words)));

@@ -22,7 +22,8 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
     let mut rows = area.inner(Margin::new(1, 0));
     let is_challenge = app.screens.shows_challenge(cx);
     if app.screens.shown != Screen::Overview && !is_challenge {
-        let last = cx.view().log.iter().next_back().filter(|_| cx.subject.story().is_none());
+        let last =
+            cx.view().log.iter().next_back().filter(|_| cx.derived.subject.story().is_none());
         let title = last.map(|entry| format!(" #{} ", entry.id)).unwrap_or_default();
         frame.render_widget(Block::bordered().border_style(cx.theme().accent()).title(title), area);
         rows = inner(area);
@@ -43,7 +44,7 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
         let line = Line::styled(text::cut(&sentence, rows.width.into()), cx.theme().strong());
         frame.render_widget(line, take_bottom(&mut rows, 1));
     }
-    match cx.subject.story() {
+    match cx.derived.subject.story() {
         _ if rows.is_empty() => {}
         Some(story) => render_story(frame, rows, story, cx),
         None if notice.is_none() => render_step(frame, rows, cx),
@@ -55,10 +56,10 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
 pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
     let theme = cx.theme();
     let mut blocks = Vec::new();
-    if let Some(story) = cx.subject.story() {
+    if let Some(story) = cx.derived.subject.story() {
         let subject = format!("{} ({}):", story.command, story.id);
         blocks.push(prose::Block::paragraph(subject, theme.accent()));
-        blocks.extend(cx.subject.story_lines().into_iter().map(|(sentence, is_reason)| {
+        blocks.extend(cx.derived.subject.story_lines().into_iter().map(|(sentence, is_reason)| {
             prose::Block::paragraph(sentence, if is_reason { theme.strong() } else { theme.text() })
         }));
     } else {

@@ -57,7 +57,7 @@ impl Control {
             Self::Faster => "faster",
             Self::Now => "now",
         };
-        let mut keys = cx.key_route.all_keys_for(command, &cx.settings).into_iter();
+        let mut keys = cx.surface.key_route.all_keys_for(command, &cx.settings).into_iter();
         let key = keys.find(|key| text::width(&key.to_string()) <= self.key_columns());
         Offer::new(label, Vec::from_iter(key), OfferAction::Execute(command))
     }
@@ -110,7 +110,7 @@ pub(super) fn render_controls(frame: &mut Frame, row: Rect, app: &App) {
         let line: Line = parts.map(|(part, style)| Span::styled(part, style)).collect();
         frame.render_widget(line, control.area(row));
         if is_ready {
-            cx.offers.add(offer, control.area(row));
+            cx.surface.offers.add(offer, control.area(row));
         }
     }
     let area = split(split(row, SPEED).1, speed_columns(row)).0;

@@ -166,7 +166,7 @@ fn palette_descriptions(user: &mut User) -> String {
     let Some(Overlay::Palette(palette)) = &user.app.overlay else { panic!("it is open") };
     let count = palette.len();
     for _ in 0..count {
-        let area = inner(window(user.app.context.area));
+        let area = inner(window(user.app.context.surface.area));
         let Some(Overlay::Palette(palette)) = &user.app.overlay else { panic!("it is open") };
         let columns = palette.columns(usize::from(area.width));
         let left = MARK + columns.keys + columns.name;

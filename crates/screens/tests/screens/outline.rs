@@ -154,7 +154,9 @@ fn long_random_controls_work_at_every_size() {
             let context = &user.app.context;
             let panes = user.app.screens.layout(context).panes;
             assert!(
-                panes.iter().all(|(_, area)| context.area.union(*area) == context.area),
+                panes
+                    .iter()
+                    .all(|(_, area)| context.surface.area.union(*area) == context.surface.area),
                 "{seed}"
             );
         }

@@ -110,7 +110,7 @@ fn every_description_of_an_instance_uses_the_same_replica() {
     assert_eq!(user.app.context.selection.instance, Some(id));
     let best = user.view().best_informed(id);
     assert_eq!(best, Some(ReplicaId(1)));
-    assert_eq!(user.app.context.neighbourhood.observer(), best);
+    assert_eq!(user.app.context.derived.neighbourhood.observer(), best);
     let short = epaxos_screens::draw::reason::in_short(&user.app.context);
     assert!(short.as_ref().is_some_and(|short| short.contains(" at R1: ")), "{short:?}");
     user.press("w");

@@ -20,13 +20,13 @@ impl Context {
         active.reopen();
         self.open_cluster(active.challenge().opening().config.clone());
         self.show_steps(BranchId::MAIN, 0, active.start.steps(0), u64::MAX);
-        self.challenge = Some(active);
+        self.course.challenge = Some(active);
         self.navigate(Navigation::Lesson);
     }
 
     /// Returns the challenge, if its rules apply to the displayed cluster.
     pub(crate) fn challenge_in_force(&self) -> Option<&ActiveChallenge> {
-        self.challenge.as_deref().filter(|active| active.rescue.is_none())
+        self.course.challenge.as_deref().filter(|active| active.rescue.is_none())
     }
 
     /// Whether a challenge leaves no use for a command.
@@ -46,7 +46,7 @@ impl Context {
 
     /// Judges the displayed position.
     pub(crate) fn sync_challenge(&mut self) {
-        let Some(active) = &mut self.challenge else { return };
+        let Some(active) = &mut self.course.challenge else { return };
         // The panes show the instance of the last step.
         if active.judge(&self.timeline)
             && let Some(id) =
@@ -59,7 +59,7 @@ impl Context {
     /// Executes a command as moves of the challenge, or returns why it is not allowed.
     pub(super) fn play_move(&mut self, command: &ScriptCommand) -> Result<(), String> {
         self.sync_challenge();
-        let Some(active) = &mut self.challenge else { return Ok(()) };
+        let Some(active) = &mut self.course.challenge else { return Ok(()) };
         let (_, at) = self.timeline.position();
         let mut attempt = active.shown.clone()?;
         let delayed = delayed_delivery(command, attempt.view());
@@ -82,7 +82,7 @@ impl Context {
 
     /// Goes back to before the last command of the user.
     pub(super) fn undo_move(&mut self) {
-        let Some(active) = &self.challenge else { return };
+        let Some(active) = &self.course.challenge else { return };
         let (branch, at) = self.timeline.position();
         if at <= active.first_move() {
             return self.notify("this is the start of the challenge", Severity::Plain);
@@ -93,7 +93,7 @@ impl Context {
 
     /// Takes back all moves.
     pub(super) fn start_again(&mut self) {
-        if let Some(active) = self.challenge.take() {
+        if let Some(active) = self.course.challenge.take() {
             self.open_challenge(active);
         }
     }
@@ -101,7 +101,7 @@ impl Context {
     /// Shows the start of a branch with the author's solution.
     pub(crate) fn show_solution(&mut self) {
         self.start_again();
-        let Some(active) = &self.challenge else { return };
+        let Some(active) = &self.course.challenge else { return };
         let first = active.first_move();
         let steps = active.solution.steps(first);
         self.timeline.solution = self.show_steps(self.timeline.position().0, first, steps, first);
@@ -110,12 +110,12 @@ impl Context {
 
     /// Plays the winning moves on a cluster with all rules, up to the step that has other effects there.
     pub(crate) fn show_real_rule(&mut self) {
-        let rescue = self.challenge.as_ref().and_then(|active| active.win()?.rescue());
+        let rescue = self.course.challenge.as_ref().and_then(|active| active.win()?.rescue());
         let Some(rescue) = rescue else {
             return self
                 .notify("these moves have the same effects with the real rule", Severity::Plain);
         };
-        let Some(mut active) = self.challenge.take() else { return };
+        let Some(mut active) = self.course.challenge.take() else { return };
         self.open_cluster(rescue.config.clone());
         let first = if self.settings.reduces_motion { u64::MAX } else { active.first_move() };
         self.show_steps(BranchId::MAIN, 0, rescue.steps.clone(), first);
@@ -123,7 +123,7 @@ impl Context {
         self.playback.on = self.has_next_step();
         active.reopen();
         active.rescue = Some(rescue);
-        self.challenge = Some(active);
+        self.course.challenge = Some(active);
         self.navigate(Navigation::Lesson);
     }
 
@@ -134,7 +134,7 @@ impl Context {
         self.finish_film();
         let own = &self.timeline.run_tree;
         let has_start = |active: &ActiveChallenge| active.start.is_start_of(run, BranchId::MAIN);
-        if own.config() != run.config() || !self.challenge.as_deref().is_none_or(has_start) {
+        if own.config() != run.config() || !self.course.challenge.as_deref().is_none_or(has_start) {
             return false;
         }
         let (branch, here) = self.timeline.position();

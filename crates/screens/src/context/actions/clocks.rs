@@ -20,7 +20,9 @@ impl Context {
 
     /// Whether a pause keeps the picture of the running cluster.
     pub(crate) fn is_frozen(&self) -> bool {
-        self.stands_still() && self.subject.is_held && self.subject.story().is_some()
+        self.stands_still()
+            && self.derived.subject.is_held
+            && self.derived.subject.story().is_some()
     }
 
     /// Whether the screen has the detail of single steps, and no story.
@@ -30,15 +32,15 @@ impl Context {
 
     /// Returns the time of the picture.
     pub(crate) fn picture_clock(&self) -> Option<Duration> {
-        self.clock.map(|now| self.picture_clock.at(now))
+        self.clock.map(|now| self.derived.picture_clock.at(now))
     }
 
     pub(crate) fn sync_clocks(&mut self) {
-        self.picture_clock.set_frozen(self.is_frozen(), self.clock.unwrap_or_default());
+        self.derived.picture_clock.set_frozen(self.is_frozen(), self.clock.unwrap_or_default());
         let simulated = self.timeline.replay.as_ref().map(|replay| &replay.cluster);
         let running = if self.stands_still() { None } else { self.clock };
         let running = running.map(|now| (now, self.waits().speed()));
-        self.timers.sync(self.timeline.view(), running, simulated);
+        self.derived.timers.sync(self.timeline.view(), running, simulated);
     }
 
     /// Lets the displayed branch follow the clock from now on, until the user goes to another position.

@@ -159,7 +159,9 @@ impl Context {
             When::CrashedReplica => self.view().replicas.iter().any(|replica| !replica.up),
             When::Timer => has_timer(),
             When::Challenge => self.showing().is_of_challenge(),
-            When::LessonOrChallenge => self.challenge.is_some() || self.timeline.lesson.is_some(),
+            When::LessonOrChallenge => {
+                self.course.challenge.is_some() || self.timeline.lesson.is_some()
+            }
         }
     }
 

@@ -38,7 +38,11 @@ impl Context {
         });
         let title = format!("compare {} {}", names[0], names[1]);
         let output = if self.front_end().has_screen() {
-            lines(&comparison, &names, usize::from(area::inner(area::window(self.area)).width))
+            lines(
+                &comparison,
+                &names,
+                usize::from(area::inner(area::window(self.surface.area)).width),
+            )
         } else {
             sentences(&comparison, &names)
         };

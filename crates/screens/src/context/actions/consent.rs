@@ -22,7 +22,7 @@ pub(crate) fn disturbs(command: &ScriptCommand) -> bool {
 impl Context {
     /// Records that the user has confirmed a disturbance in another way.
     pub(crate) fn give_consent(&mut self) {
-        self.consent.is_given = true;
+        self.feedback.consent.is_given = true;
     }
 
     /// Returns whether a command may go to the displayed cluster. If not, asks the user. An action of several commands
@@ -35,7 +35,7 @@ impl Context {
             return true;
         }
         let now = self.clock.unwrap_or_default();
-        let consent = &mut self.consent;
+        let consent = &mut self.feedback.consent;
         consent.questions.retain(|(_, asked_at)| now.saturating_sub(*asked_at) < QUESTION_TIME);
         consent.is_given |= consent.questions.iter().any(|(asked, _)| asked == command);
         if consent.is_given {

@@ -69,7 +69,7 @@ impl Context {
     }
 
     fn play_commands(&mut self, commands: Vec<ScriptCommand>) {
-        self.answers.begin();
+        self.feedback.answers.begin();
         for command in commands {
             self.submit(command);
         }

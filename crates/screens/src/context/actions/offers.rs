@@ -9,7 +9,7 @@ use crate::offer::{Offer, OfferAction};
 impl Context {
     /// Returns the offer of a command.
     pub(crate) fn offer(&self, command: UiCommand, label: impl Into<String>) -> Offer {
-        let keys = self.key_route.keys_for(command, &self.settings);
+        let keys = self.surface.key_route.keys_for(command, &self.settings);
         Offer::new(label, keys, OfferAction::Execute(command))
     }
 
@@ -21,8 +21,7 @@ impl Context {
         command: UiCommand,
         label: impl Into<String>,
     ) -> Offer {
-        let is_covered =
-            matches!(self.key_route.holder, KeyHolder::Other(it) if it != KeyContext::Prompt);
+        let is_covered = matches!(self.surface.key_route.holder, KeyHolder::Other(it) if it != KeyContext::Prompt);
         let Offer { label, keys, .. } = self.offer(command, label);
         let keys = if is_focused && !is_covered { keys } else { Vec::new() };
         Offer::new(label, keys, OfferAction::ExecuteInPane(command))

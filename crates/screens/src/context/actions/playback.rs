@@ -110,10 +110,10 @@ impl Context {
             self.release_views();
         }
         if *command == ScriptCommand::Pause {
-            self.subject.is_held = self.clock.is_some();
+            self.derived.subject.is_held = self.clock.is_some();
         }
         if steps {
-            self.subject.is_held = false;
+            self.derived.subject.is_held = false;
             let pauses = matches!(command, ScriptCommand::Step(StepCount::Some(_)));
             self.timeline.last_step_start =
                 (self.view().conditions.paused || pauses).then(|| self.view().log.len());

@@ -18,7 +18,7 @@ impl Context {
 
     /// Whether buttons take the place of the list of held messages, whose cursor is then out of sight.
     pub(crate) fn has_move_buttons(&self) -> bool {
-        self.front_end().is_in_browser() && self.challenge.is_some()
+        self.front_end().is_in_browser() && self.course.challenge.is_some()
     }
 
     /// Delivers a message, or fires a timer.
@@ -82,7 +82,7 @@ impl Context {
         if held != HeldBy::Rule && !self.stands_still() && !self.is_elsewhere() {
             self.submit(ScriptCommand::Pause);
         }
-        self.subject.is_held = false;
+        self.derived.subject.is_held = false;
         self.navigate(Navigation::Deliverable(id));
     }
 

@@ -90,7 +90,7 @@ impl Context {
         match answer {
             // Lines of text have the answers after the steps of their turn.
             Some(answer) if origin == Origin::Live && !self.front_end().has_screen() => {
-                self.answers.untold.push(answer);
+                self.feedback.answers.untold.push(answer);
             }
             Some(answer) => self.show_answer(&answer, origin),
             None => {}
@@ -115,7 +115,7 @@ impl Context {
             requests.outage = Some(Outage::of_command(error, pending.addressees));
         }
         if matches!(pending.command, ScriptCommand::Step(_)) && self.showing().is_live() {
-            self.timers.follow_step(self.timeline.view());
+            self.derived.timers.follow_step(self.timeline.view());
         }
         if !self.continue_until(request, &output) {
             self.show_result(pending.command.to_string(), output);
@@ -142,7 +142,7 @@ impl Context {
     pub(super) fn report_breakpoint(&mut self) {
         let Some(hit) = self.view().breakpoint_hit.clone() else { return };
         self.playback.on = false;
-        self.subject.is_held = false;
+        self.derived.subject.is_held = false;
         self.notify(hit.to_string(), Severity::Bad);
         self.timeline.stopped = Some(hit.clone());
         let instance = self.view().log.get(hit.entry).and_then(|entry| instance_of(entry));
@@ -210,7 +210,7 @@ impl Context {
         };
         let kind =
             if *outcome == Outcome::Written { ResultKind::Written } else { ResultKind::Answer };
-        self.answers.remember(cluster, line.clone());
+        self.feedback.answers.remember(cluster, line.clone());
         self.show_line(line, kind);
         if let Some(lines) = listing {
             self.show_result(name, Ok(lines));
@@ -225,8 +225,8 @@ impl Context {
                 continue;
             };
             // A later answer would bring the error back.
-            self.answers.withdraw_error(&doubt.name);
-            self.answers.remember(self.timeline.shown_source(), fate.clone());
+            self.feedback.answers.withdraw_error(&doubt.name);
+            self.feedback.answers.remember(self.timeline.shown_source(), fate.clone());
             self.notify(fate, Severity::Plain);
         }
     }

@@ -17,21 +17,24 @@ impl Context {
         if !self.has_consent_to(&command) {
             return;
         }
-        self.submitted.push(command.clone());
+        self.feedback.submitted.push(command.clone());
         // The help includes the commands of the screen, which the cluster does not know.
         if let ScriptCommand::Inspect(Inspection::Help(command)) = &command {
             let result = self.help(command.as_deref().unwrap_or_default());
             return self.notify_error(result);
         }
-        self.watching.mark_seen();
+        self.derived.watching.mark_seen();
         // The changes arrive between commands too, so the monitor derives them from its own view.
         if let ScriptCommand::Watch(request) = &command {
-            let output =
-                self.watching.perform(request.clone(), self.timeline.view(), self.selection.target);
+            let output = self.derived.watching.perform(
+                request.clone(),
+                self.timeline.view(),
+                self.selection.target,
+            );
             return self.show_result(command.to_string(), output);
         }
         self.mark_step_start(&command);
-        self.subject.awaits_proposal |= command.proposes();
+        self.derived.subject.awaits_proposal |= command.proposes();
         let ends_live_load = matches!(command, ScriptCommand::Load(None))
             && self.view().load.is_none()
             && self.timeline.live_or_shown().view.load.is_some();
@@ -42,7 +45,7 @@ impl Context {
             return self.notify_error(result);
         }
         if let ScriptCommand::Clock { replica, time } = command {
-            self.timers.set_forward(replica, Time::default() + time);
+            self.derived.timers.set_forward(replica, Time::default() + time);
         }
         match command {
             ScriptCommand::Run => self.end_until(),

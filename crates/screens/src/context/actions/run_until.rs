@@ -21,7 +21,7 @@ impl Context {
             return Ok(());
         }
         if !self.showing().is_live() {
-            self.subject.is_held = false;
+            self.derived.subject.is_held = false;
             self.continue_advance(BranchAdvance {
                 title: format!("until {goal}"),
                 output: Vec::new(),

@@ -13,8 +13,8 @@ impl Context {
     /// through other clients, or by timers. A branch always has it, since the user has asked what would happen.
     pub(crate) fn running_story(&self) -> Option<&Story> {
         let has_clients =
-            self.view().load.is_some() || self.is_elsewhere() && self.subject.is_picked;
-        self.subject.story().filter(|_| {
+            self.view().load.is_some() || self.is_elsewhere() && self.derived.subject.is_picked;
+        self.derived.subject.story().filter(|_| {
             has_clients
                 || !self.showing().is_live()
                 || !self.view().conditions.slow.is_off()
@@ -28,8 +28,8 @@ impl Context {
         let is_own = |command: &Command| {
             proposals.get(&command.request).is_some_and(|proposal| requests.is_latest(proposal))
         };
-        let is_typed =
-            commands.iter().any(is_own) && std::mem::take(&mut self.subject.awaits_proposal);
+        let is_typed = commands.iter().any(is_own)
+            && std::mem::take(&mut self.derived.subject.awaits_proposal);
         let is_next = if self.may_change_subject() {
             is_typed || self.clock.is_none() || self.is_stepping()
         } else {
@@ -37,7 +37,7 @@ impl Context {
         };
         if is_next {
             self.selection.instance = Some(id);
-            self.subject.is_picked = false;
+            self.derived.subject.is_picked = false;
         }
     }
 
@@ -48,19 +48,20 @@ impl Context {
     /// Continues the story, and begins the next one when it is due.
     pub(crate) fn sync_subject(&mut self) {
         if self.is_stepping() {
-            return self.subject.rest(self.timeline.view());
+            return self.derived.subject.rest(self.timeline.view());
         }
         let now = self.picture_clock().unwrap_or_default();
-        self.subject.is_picked &= self.selection.follow || self.is_elsewhere();
-        let mut has_changed = self.subject.tell(self.timeline.view(), self.selection.instance, now);
+        self.derived.subject.is_picked &= self.selection.follow || self.is_elsewhere();
+        let mut has_changed =
+            self.derived.subject.tell(self.timeline.view(), self.selection.instance, now);
         if self.may_change_subject()
             && self.clock.is_some()
             && !self.stands_still()
-            && let Some(next) = self.subject.successor(self.view(), now)
+            && let Some(next) = self.derived.subject.successor(self.view(), now)
         {
             self.selection.instance = Some(next);
-            self.subject.is_picked = true;
-            has_changed |= self.subject.tell(self.timeline.view(), Some(next), now);
+            self.derived.subject.is_picked = true;
+            has_changed |= self.derived.subject.tell(self.timeline.view(), Some(next), now);
         }
         self.feedback.revision += u64::from(has_changed);
     }

@@ -129,8 +129,8 @@ impl Context {
         self.selection.fit(self.timeline.view());
         self.timeline.shown_mut().view.version = self.timeline.switches << VERSION_SHIFT;
         self.timeline.shown_mut().requests.preview.forget();
-        self.subject.rest(self.timeline.view());
-        self.timers = Timers::default();
+        self.derived.subject.rest(self.timeline.view());
+        self.derived.timers = Timers::default();
         // The playback shows recorded steps, and must not deliver messages after them.
         self.playback.on &= self.ahead() == Ahead::RecordedSteps;
         self.timeline.stopped = None;
@@ -203,7 +203,9 @@ impl Context {
         let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
         self.notify(sentence, Severity::Plain);
         // The narration has this sentence already.
-        self.feedback.message.take_if(|_| self.settings.presenting || self.challenge.is_some());
+        self.feedback
+            .message
+            .take_if(|_| self.settings.presenting || self.course.challenge.is_some());
         self.navigate(Navigation::LastStep);
     }
 }

@@ -69,10 +69,10 @@ impl Card<'_> {
             below = lines.first().cloned();
         }
         let mut block = Block::bordered().border_type(BorderType::Rounded).border_style(border);
-        if cx.shapes.are_wanted() {
+        if cx.surface.shapes.are_wanted() {
             let phase = featured.map(|(_, instance)| theme.phase(instance.phase));
             let style = self.state().map(|(_, style)| style).or(phase).unwrap_or(border);
-            cx.shapes.add(Shape::frame(area, style));
+            cx.surface.shapes.add(Shape::frame(area, style));
             block = block.border_set(symbols::border::EMPTY);
         }
         let block = block.title(name).title_bottom(below.unwrap_or_default());
@@ -168,7 +168,7 @@ impl Card<'_> {
         }
         // Under a load, a timer runs at every moment. It matters only to a subject that has lost its leader.
         let view = self.cx.view();
-        let story = self.cx.subject.story();
+        let story = self.cx.derived.subject.story();
         let is_awaited =
             |id: InstanceId| id == timer.instance && !view.replica(id.replica).is_available();
         if view.load.is_some() && story.is_some_and(|story| !is_awaited(story.id)) {

@@ -98,7 +98,7 @@ impl Disc<'_> {
         let Marker { id, kind, link, .. } = *self.marker;
         let centre = map.place(self.centre);
         if self.marker.is_background(cx) {
-            return cx.shapes.add(Shape::line("dot", &[centre], cx.theme().dim()));
+            return cx.surface.shapes.add(Shape::line("dot", &[centre], cx.theme().dim()));
         }
         let style = kind_style(cx.theme(), kind);
         let [disc, letter] = if kind.name().ends_with("Reply") {
@@ -107,10 +107,10 @@ impl Disc<'_> {
             ["disc", "letter inverse"]
         };
         if cx.chosen_input() == Some(PendingInput::Deliver(id)) {
-            cx.shapes.add(Shape::line("halo", &[centre], cx.theme().accent()));
+            cx.surface.shapes.add(Shape::line("halo", &[centre], cx.theme().accent()));
         }
-        cx.shapes.add(Shape::pointer(disc, centre, map.place(map.point(link.to)), style));
-        cx.shapes.add(Shape::text(
+        cx.surface.shapes.add(Shape::pointer(disc, centre, map.place(map.point(link.to)), style));
+        cx.surface.shapes.add(Shape::text(
             letter,
             id.to_string(),
             kind.name()[..1].to_owned(),
@@ -119,7 +119,7 @@ impl Disc<'_> {
         ));
         if let Some((name, cells)) = self.name {
             let at = [f64::from(cells.x) + f64::from(cells.width) / 2.0, f64::from(cells.y) + 0.5];
-            cx.shapes.add(Shape::text("name", id.to_string(), name, at, style));
+            cx.surface.shapes.add(Shape::text("name", id.to_string(), name, at, style));
         }
     }
 }

@@ -31,9 +31,9 @@ pub(super) fn render(
     };
     let links: Vec<LinkId> = LinkId::all(map.points.len()).filter(exists).collect();
     let strokes = strokes(&links, markers, selected, cx);
-    if cx.shapes.are_wanted() {
+    if cx.surface.shapes.are_wanted() {
         for stroke in strokes {
-            cx.shapes.add(stroke.shape(map));
+            cx.surface.shapes.add(stroke.shape(map));
         }
     } else {
         render_dots(frame, map, &strokes);

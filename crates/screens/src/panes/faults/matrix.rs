@@ -125,7 +125,7 @@ fn cell_text(cx: &Context, crossing: LinkId, room: usize) -> (String, Style) {
         Some('X') => theme.bad(),
         Some(_) => theme.notable(),
     };
-    let waiting = cx.held.on(crossing);
+    let waiting = cx.derived.held.on(crossing);
     if waiting == 0 {
         return (if letters.is_empty() { "·".to_owned() } else { letters }, style);
     }

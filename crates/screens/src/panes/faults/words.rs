@@ -32,7 +32,7 @@ pub(crate) fn selected(link: LinkId, cx: &Context) -> String {
     if link.from == link.to {
         return replica(cx, link.from);
     }
-    let waiting = cx.held.on(link);
+    let waiting = cx.derived.held.on(link);
     let waiting = (waiting > 0).then(|| format!("{} held", counted(waiting, "message")));
     let down = [link.from, link.to].into_iter().filter(|id| !cx.view().replica(*id).up);
     let down = down.map(|id| format!("{id} is down"));
@@ -66,7 +66,7 @@ fn replica(cx: &Context, id: ReplicaId) -> String {
         None if cx.view().config.external => "its timers are unknown".to_owned(),
         None => "no timer".to_owned(),
     };
-    let held = match cx.held.to(id) {
+    let held = match cx.derived.held.to(id) {
         0 => String::new(),
         inbox => format!("; {} to it", counted(inbox, "held message")),
     };

@@ -52,9 +52,9 @@ impl GraphDiagram {
             observer: cx.selection.observer,
             executor: cx.selection.order_observer(),
             selected: cx.selection.instance,
-            rival: cx.subject.story().and_then(|story| story.rival),
+            rival: cx.derived.subject.story().and_then(|story| story.rival),
             follows: cx.selection.follow,
-            zoom: cx.neighbourhood.depth(),
+            zoom: cx.derived.neighbourhood.depth(),
             ring: self.ring,
         };
         (cx.timeline.switches, cx.view().version, request)
@@ -149,8 +149,8 @@ impl GraphDiagram {
         let at = observer.map(|observer| format!(" at {observer}")).unwrap_or_default();
         let area = place.rows(0);
         let is_told = paint(&picture, frame.buffer_mut(), area, theme, cx.settings.ascii);
-        if cx.shapes.are_wanted() {
-            replace_edges(&picture, frame.buffer_mut(), area, theme, &cx.shapes);
+        if cx.surface.shapes.are_wanted() {
+            replace_edges(&picture, frame.buffer_mut(), area, theme, &cx.surface.shapes);
         }
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
         let is_held = cx.selection.is_held(cx.showing());

@@ -287,7 +287,7 @@ fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
     } else {
         vec![onward, again]
     };
-    let has_keys = cx.key_route.holder == KeyHolder::Panes;
+    let has_keys = cx.surface.key_route.holder == KeyHolder::Panes;
     let offer = |(command, label): (UiCommand, &str)| {
         let keyed = cx.offer(command, label);
         let keys = if has_keys { keyed.keys } else { Vec::new() };

@@ -28,17 +28,17 @@ impl LessonPane {
 
     /// Returns the challenge that the pane shows.
     pub(crate) fn shown_challenge<'a>(&self, cx: &'a Context) -> Option<&'a ActiveChallenge> {
-        if self.lessons.as_ref()?.listing { None } else { cx.challenge.as_deref() }
+        if self.lessons.as_ref()?.listing { None } else { cx.course.challenge.as_deref() }
     }
 
     /// Opens a challenge: as the user has left it if it is in progress, otherwise at its start.
     pub(super) fn open_challenge(&mut self, index: usize, cx: &mut Context) {
         let Some(lessons) = &mut self.lessons else { return };
         let Some(entry) = lessons.challenges.get(index).cloned() else { return };
-        let is_open = cx
-            .challenge
-            .as_ref()
-            .is_some_and(|active| *active.challenge() == entry.challenge && active.win().is_none());
+        let is_open =
+            cx.course.challenge.as_ref().is_some_and(|active| {
+                *active.challenge() == entry.challenge && active.win().is_none()
+            });
         if !is_open {
             match ActiveChallenge::new(entry.name, entry.challenge) {
                 Ok(active) => cx.open_challenge(Box::new(active)),
@@ -54,7 +54,7 @@ impl LessonPane {
 
     /// Gives the next help for the challenge, or goes on after a win.
     pub(super) fn continue_challenge(&mut self, cx: &mut Context) {
-        let Some(active) = &mut cx.challenge else { return };
+        let Some(active) = &mut cx.course.challenge else { return };
         let Some(lessons) = &self.lessons else { return };
         match active.onward() {
             Onward::Hint => {

@@ -136,7 +136,7 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
         let own = cells(lines);
         // The letter follows the place of the mark.
         frame.buffer_mut().set_style(split(own, 3).0, cx.theme().accent());
-        cx.offers.add(offer, own);
+        cx.surface.offers.add(offer, own);
     }
 }
 
@@ -318,7 +318,9 @@ fn how_to_answer(cx: &Context) -> &'static str {
     match offer(cx, UiCommand::Answer(0), "").keys.len() {
         _ if cx.front_end().is_in_browser() => "Choose an answer.",
         1 => "Click a choice, or press its letter.",
-        _ if cx.key_route.holder == KeyHolder::EmptyPrompt => "Click a choice, or type its letter.",
+        _ if cx.surface.key_route.holder == KeyHolder::EmptyPrompt => {
+            "Click a choice, or type its letter."
+        }
         _ => "Click a choice.",
     }
 }

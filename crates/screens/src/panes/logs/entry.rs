@@ -83,7 +83,7 @@ impl<'a> Form<'a> {
         };
         let [first, more] = command(
             &known.payload,
-            cx.subject.counterpart(id, cx.selection.instance, cx.view()),
+            cx.derived.subject.counterpart(id, cx.selection.instance, cx.view()),
             self.is_short,
         );
         // A batch must not look like one command, however little room there is.
