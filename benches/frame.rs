@@ -14,10 +14,13 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_screens::action::Action;
+use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::App;
-use epaxos_screens::command::{Movement, UiCommand};
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::ids::Screen;
+use epaxos_screens::pane_key::Movement;
+use epaxos_screens::pane_key::PaneKey;
 use epaxos_screens::render::render;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
@@ -39,9 +42,9 @@ impl MonitoredCluster {
         let mut cluster = SimulatedCluster::new(ClusterConfig::new(5));
         cluster.record_events();
         let app =
-            App::new(ClusterConfig::new(5), MonitorSettings::new(Theme::Dark, key_bindings()));
+            App::new(ClusterConfig::new(5), MonitorSettings::new(Theme::Dark, key_bindings()))
+                .with_log(epaxos_tui::tui::log_pane());
         let mut monitored = Self { app, cluster, session: Session::default() };
-        monitored.app.screens.panes.log = epaxos_tui::tui::log_pane();
         monitored.app.update(ScreenEvent::Resize(120, 40));
         let mut left = instances;
         while left > 0 {
@@ -69,34 +72,40 @@ fn frames(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluste
     group.sample_size(30);
     let mut terminal = Terminal::new(TestBackend::new(120, 40)).expect("a terminal");
     for screen in Screen::TABS {
-        monitored.app.update(ScreenEvent::Execute(UiCommand::Show(screen)));
+        monitored.app.update(ScreenEvent::Execute(Action::Screen(ScreenAction::Show(screen))));
         group.bench_function(screen.name(), |bencher| {
             bencher.iter(|| {
                 terminal.draw(|frame| render(frame, black_box(&monitored.app))).expect("a frame");
             });
         });
     }
-    monitored.app.update(ScreenEvent::Execute(UiCommand::Show(Screen::Overview)));
+    monitored
+        .app
+        .update(ScreenEvent::Execute(Action::Screen(ScreenAction::Show(Screen::Overview))));
     group.bench_function("Overview, after a key", |bencher| {
         let mut movements = [Movement::Up, Movement::Down].into_iter().cycle();
         bencher.iter(|| {
             let to = movements.next().expect("a cycle has no end");
-            monitored.app.update(ScreenEvent::Execute(UiCommand::Go(to)));
+            monitored.app.update(ScreenEvent::Execute(Action::Pane(PaneKey::Go(to))));
             terminal.draw(|frame| render(frame, black_box(&monitored.app))).expect("a frame");
         });
     });
-    monitored.app.update(ScreenEvent::Execute(UiCommand::Show(Screen::SpaceTime)));
-    (0..4).for_each(|_| drop(monitored.app.update(ScreenEvent::Execute(UiCommand::ZoomOut))));
+    monitored
+        .app
+        .update(ScreenEvent::Execute(Action::Screen(ScreenAction::Show(Screen::SpaceTime))));
+    (0..4).for_each(|_| {
+        drop(monitored.app.update(ScreenEvent::Execute(Action::Pane(PaneKey::ZoomOut))))
+    });
     group.bench_function("Space-time, overview", |bencher| {
         bencher.iter(|| {
             terminal.draw(|frame| render(frame, black_box(&monitored.app))).expect("a frame");
         });
     });
-    monitored.app.update(ScreenEvent::Execute(UiCommand::Show(Screen::Graph)));
+    monitored.app.update(ScreenEvent::Execute(Action::Screen(ScreenAction::Show(Screen::Graph))));
     for (name, command) in [
-        ("Graph, matrix", UiCommand::Matrix),
-        ("Graph, waiting", UiCommand::Waiting),
-        ("Graph, walk", UiCommand::Walk),
+        ("Graph, matrix", Action::Pane(PaneKey::Matrix)),
+        ("Graph, waiting", Action::Pane(PaneKey::Waiting)),
+        ("Graph, walk", Action::Pane(PaneKey::Walk)),
     ] {
         monitored.app.update(ScreenEvent::Execute(command));
         group.bench_function(name, |bencher| {
@@ -106,7 +115,7 @@ fn frames(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluste
         });
     }
     // The overview shows the view that was chosen last.
-    monitored.app.update(ScreenEvent::Execute(UiCommand::Walk));
+    monitored.app.update(ScreenEvent::Execute(Action::Pane(PaneKey::Walk)));
     group.finish();
 }
 
@@ -116,7 +125,7 @@ fn under_load(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCl
     let mut terminal = Terminal::new(TestBackend::new(200, 60)).expect("a terminal");
     let MonitoredCluster { app, cluster, session } = monitored;
     app.update(ScreenEvent::Resize(200, 60));
-    app.update(ScreenEvent::Execute(UiCommand::Show(Screen::Overview)));
+    app.update(ScreenEvent::Execute(Action::Screen(ScreenAction::Show(Screen::Overview))));
     let mut next_reports = || {
         for line in ["burst 16 keys=1000 conflict=20", "settle"] {
             let command = ScriptCommand::parse(line).expect("a command").expect("a command");
@@ -126,8 +135,8 @@ fn under_load(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCl
     };
     criterion.bench_function(&format!("load/{name}"), |bencher| {
         let frame = |reports| {
-            *app.context.clock.get_or_insert_default() += Duration::from_millis(16);
-            app.update(ScreenEvent::Reports(reports));
+            let now = app.context().clock.unwrap_or_default() + Duration::from_millis(16);
+            app.update_at(now, ScreenEvent::Reports(reports));
             terminal.draw(|frame| render(frame, black_box(app))).expect("a frame");
         };
         bencher.iter_batched(&mut next_reports, frame, BatchSize::PerIteration);
@@ -140,11 +149,11 @@ fn updates(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredClust
     let mut group = criterion.benchmark_group(format!("update/{name}"));
     group.sample_size(30);
     for screen in Screen::TABS {
-        monitored.app.update(ScreenEvent::Execute(UiCommand::Show(screen)));
+        monitored.app.update(ScreenEvent::Execute(Action::Screen(ScreenAction::Show(screen))));
         group.bench_function(screen.name(), |bencher| {
             bencher.iter(|| {
                 let event =
-                    ClusterEvent::Conditions(monitored.app.context.view().conditions.clone());
+                    ClusterEvent::Conditions(monitored.app.context().view().conditions.clone());
                 monitored.app.update(ScreenEvent::Reports(vec![Report::Event(black_box(event))]))
             });
         });
@@ -158,7 +167,7 @@ fn main() {
     // instances.
     for (instances, conflict) in [(500, 5), (110_000, 5), (20_000, 100)] {
         let mut monitored = MonitoredCluster::after(instances, conflict);
-        let view = monitored.app.context.view();
+        let view = monitored.app.context().view();
         eprintln!(
             "{instances} instances: {} steps, {} kept in {} MB, {} lines of the trace",
             view.log.len(),

@@ -11,7 +11,7 @@ use crate::grade::StartCommand;
 use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
 use crate::grade::rules::Scope;
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_screens::context::ShownCluster;
+use epaxos_screens::RunKind;
 use epaxos_server::live::cluster::{LiveCluster, own_name};
 use epaxos_server::live::remote::AttachOptions;
 
@@ -39,8 +39,7 @@ pub(crate) fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
         return monitor.show_external(cluster);
     }
     resources::require(resources::client_files(2 * replicas), resources::processors())?;
-    monitor.screen.cluster =
-        if arguments.read_only { ShownCluster::ReadOnly } else { ShownCluster::Attached };
+    monitor.screen.kind = if arguments.read_only { RunKind::ReadOnly } else { RunKind::Attached };
     monitor.show(LiveCluster::attach(&options, false)?.with_spare_endpoints(&listed.spare))
 }
 

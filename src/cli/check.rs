@@ -35,11 +35,11 @@ pub(crate) fn run(arguments: &CheckArguments) -> anyhow::Result<()> {
     }
     if arguments.open && !report.violations.is_empty() {
         let run = report.run_of_clients();
-        monitor::look_at(&arguments.screen, run.config().clone(), |app| {
-            let mut app = app.with_recording(run);
-            app.screens.shown = Screen::SpaceTime;
-            app.context.feedback.output = Some(("violation".to_owned(), report.findings()));
-            app
+        monitor::look_at(&arguments.screen, run.config().clone(), |monitor| {
+            let mut monitor = monitor.with_recording(run);
+            monitor.show_screen(Screen::SpaceTime);
+            monitor.show_window("violation".to_owned(), report.findings());
+            monitor
         })?;
     }
     match report.violations.len() {

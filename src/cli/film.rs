@@ -18,12 +18,14 @@ use crate::cli::output::print;
 use crate::cli::resources::{self, ClusterRoom};
 use crate::files::alarm::Alarm;
 use crate::files::{FileKind, read_text};
-use crate::tui::{TICK, log_pane};
+use crate::tui::log_pane;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::count::counted;
 use epaxos_core::script::service::ScriptRequest;
 use epaxos_screens::FrontEnd;
+use epaxos_screens::Monitor;
+use epaxos_screens::RunKind;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::effect::UiEffect;
@@ -46,8 +48,7 @@ struct FilmedMonitor {
 
 impl FilmedMonitor {
     fn update(&mut self, event: ScreenEvent) {
-        self.app.context.clock = Some(self.started.elapsed());
-        for effect in self.app.update(event) {
+        for effect in self.app.update_at(self.started.elapsed(), event) {
             if let UiEffect::Request(request) = effect {
                 // If the cluster has ended, the request is lost, and the next `wait` fails.
                 self.requests.send(request).ok();
@@ -61,15 +62,15 @@ impl FilmedMonitor {
     /// Executes a line at the prompt, and waits until the cluster has processed it.
     fn type_line(&mut self, line: &str) -> anyhow::Result<()> {
         // The last command may have opened a window.
-        self.app.overlay = None;
+        self.app.set_window(None);
         self.update(ScreenEvent::Paste(line.to_owned()));
         self.press("Enter")?;
-        if let Some(error) = self.app.prompt.error() {
+        if let Some(error) = self.app.prompt().error() {
             bail!("{}", error.message);
         }
-        self.app.mode = Mode::Normal;
+        self.app.set_mode(Mode::Normal);
         self.process_reports(Duration::from_millis(150));
-        while !self.app.context.timeline.is_idle() && !self.reports.is_closed() {
+        while !self.app.context().timeline.is_idle() && !self.reports.is_closed() {
             self.process_reports(Duration::from_millis(50));
         }
         Ok(())
@@ -98,12 +99,12 @@ impl FilmedMonitor {
             std::thread::sleep(Duration::from_millis(5));
             let reports = std::iter::from_fn(|| self.reports.try_recv().ok()).collect();
             self.update(ScreenEvent::Reports(reports));
-            while self.app.context.has_job() {
+            while self.app.context().has_job() {
                 self.update(ScreenEvent::ContinueJob);
             }
         }
         // The demo relies on the usual time between ticks.
-        if !self.app.context.is_in_demo() || self.ticked.elapsed() >= TICK {
+        if !self.app.context().is_in_demo() || self.ticked.elapsed() >= TICK {
             self.ticked = Instant::now();
             self.update(ScreenEvent::Tick(self.started.elapsed()));
         }
@@ -200,13 +201,16 @@ pub(crate) fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     live.on_lines(files.tracer());
     files.record(&mut live);
     let theme = if arguments.light { Theme::Light } else { Theme::Dark };
-    let mut app = App::new(live.view().config.clone(), MonitorSettings::new(theme, key_bindings()));
-    app.context.settings.front_end = FrontEnd::Film;
-    app.screens.panes.log = log_pane();
+    let settings = MonitorSettings {
+        front_end: FrontEnd::Film,
+        ..MonitorSettings::new(theme, key_bindings())
+    };
+    let mut monitor = Monitor::new(RunKind::default(), live.view().config.clone(), settings);
     if arguments.demo {
-        app.mode = Mode::Prompt;
-        app.context.start_demo();
+        monitor.start_demo();
     }
+    let mode = if arguments.demo { Mode::Prompt } else { Mode::Normal };
+    let app = App::of(monitor, mode).with_log(log_pane());
     let ClusterHandle { requests, reports, thread } =
         spawn(live).context("cannot start a thread")?;
     let started = Instant::now();
@@ -225,3 +229,6 @@ pub(crate) fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let frames = counted(frames.len(), "frame");
     Ok(print(&format!("wrote {frames} to {}\n", arguments.output.display()))?)
 }
+
+/// The usual time between two ticks.
+const TICK: Duration = Duration::from_millis(500);

@@ -67,8 +67,8 @@ pub(crate) fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
     // Reports an unplayable lesson before the monitor takes over the terminal.
     lesson.play().with_context(|| branch_name(word))?;
     let config = lesson.config.clone();
-    monitor::look_at(screen, config, |app| {
-        app.with_lessons(vec![(branch_name(word), lesson)], Some(0))
+    monitor::look_at(screen, config, |monitor| {
+        monitor.with_lessons(vec![(branch_name(word), lesson)], Some(0))
     })
 }
 
@@ -90,7 +90,9 @@ fn branch_name(file: &Path) -> String {
 fn open_built_in(chosen: Option<usize>, screen: &ScreenArguments) -> anyhow::Result<()> {
     let lessons = built_in()?;
     let config = lessons[chosen.unwrap_or(0)].1.config.clone();
-    monitor::look_at(screen, config, |app| app.with_lessons(lessons, chosen).with_challenges())
+    monitor::look_at(screen, config, |monitor| {
+        monitor.with_lessons(lessons, chosen).with_challenges()
+    })
 }
 
 fn open_challenge(
@@ -102,14 +104,13 @@ fn open_challenge(
     let start = Attempt::new(challenge.clone());
     start.and_then(|start| start.solution()).with_context(|| word.display().to_string())?;
     let lessons = built_in()?;
-    monitor::look_at(screen, lessons[0].1.config.clone(), |app| {
-        let mut app = app.with_lessons(lessons, None);
+    monitor::look_at(screen, lessons[0].1.config.clone(), |monitor| {
+        let mut monitor = monitor.with_lessons(lessons, None);
         if challenges::built_in(word).is_none() {
-            app.add_challenge(branch_name(word), challenge);
+            monitor.settings_mut().add_challenge(branch_name(word), challenge);
         }
-        app.take_challenge(&branch_name(word));
-        app.settle();
-        app
+        monitor.take_challenge(&branch_name(word));
+        monitor
     })
 }
 

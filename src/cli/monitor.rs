@@ -31,11 +31,11 @@ use crate::grade::external_cluster::ExternalCluster;
 use crate::tui;
 use crate::tui::Ending;
 use crate::tui::clusters::ClusterLink;
-use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
-use epaxos_core::timeline::tree::BranchId;
-use epaxos_screens::app::App;
+use epaxos_core::timeline::tree::RunTree;
+use epaxos_screens::Hosting;
+use epaxos_screens::Monitor;
+use epaxos_screens::RunKind;
 use epaxos_screens::keys::{FileError, KeyBindings};
 use epaxos_screens::screens;
 use epaxos_server::live::cluster::LiveCluster;
@@ -59,8 +59,11 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
     if is_demo {
         monitor.screen.opening = tui::Opening::Demo;
     }
-    monitor.screen.insecure = options.access == AccessPolicy::Everyone;
-    monitor.screen.has_data = options.data.is_some();
+    monitor.screen.kind = RunKind::Own(Hosting {
+        insecure: options.access == AccessPolicy::Everyone,
+        has_data: options.data.is_some(),
+        has_outputs: monitor.host.files.as_ref().is_some_and(OutputFiles::has_any),
+    });
     let cluster = room.start()?;
     monitor.host.options = Some(options);
     monitor.show(cluster)
@@ -71,7 +74,7 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
 pub(super) fn look_at(
     screen: &ScreenArguments,
     config: ClusterConfig,
-    setup: impl FnOnce(App) -> App,
+    setup: impl FnOnce(Monitor) -> Monitor,
 ) -> anyhow::Result<()> {
     let Some(mut monitor) = MonitorSetup::new(screen, false)? else { return Ok(()) };
     // A person begins a recording or a lesson with keys.
@@ -134,7 +137,7 @@ impl MonitorSetup {
             state: preferences.state_folder(),
             screen_recording,
             keys,
-            rerun,
+            rerun: Some(rerun_aside),
             ended,
             alarm,
             ..tui::MonitorOptions::default()
@@ -161,18 +164,21 @@ impl MonitorSetup {
     /// Shows a cluster until the user quits.
     pub(crate) fn show(mut self, cluster: LiveCluster) -> anyhow::Result<()> {
         let link = self.host.serve(cluster)?;
-        self.run(link, |app| app)
+        self.run(link, |monitor| monitor)
     }
 
     /// Shows replicas of another implementation until the user quits.
     pub(crate) fn show_external(mut self, cluster: ExternalCluster) -> anyhow::Result<()> {
         let link = self.host.serve_external(cluster)?;
-        self.run(link, |app| app)
+        self.run(link, |monitor| monitor)
     }
 
-    fn run(mut self, link: ClusterLink, setup: impl FnOnce(App) -> App) -> anyhow::Result<()> {
+    fn run(
+        mut self,
+        link: ClusterLink,
+        setup: impl FnOnce(Monitor) -> Monitor,
+    ) -> anyhow::Result<()> {
         let runtime = resources::screen_runtime()?;
-        self.screen.has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
         let has_streams = self.host.files.as_ref().is_some_and(OutputFiles::has_streams);
         let stop = self.screen.ended.clone();
         let mut ending = if let Some(reader) = self.reader {
@@ -183,10 +189,10 @@ impl MonitorSetup {
         };
         let has_quit = ending.is_ok() && !stop.is_cancelled();
         let mut branch = None;
-        if let Ok(Ending { app, failures }) = &mut ending
+        if let Ok(Ending { monitor, failures }) = &mut ending
             && self.host.files.as_ref().is_some_and(OutputFiles::has_any)
         {
-            branch = last_branch(app).unwrap_or_else(|reason| {
+            branch = monitor.end_of_branch().unwrap_or_else(|reason| {
                 failures.push(format!("the output files have main, and not the branch: {reason}"));
                 None
             });
@@ -195,9 +201,9 @@ impl MonitorSetup {
             }
         }
         self.host.end(has_quit, branch.as_ref())?;
-        let failures = ending.map(|Ending { app, failures }| {
+        let failures = ending.map(|Ending { monitor, failures }| {
             // The process exits soon. Freeing the whole run first would delay the shell prompt.
-            mem::forget(app);
+            mem::forget(monitor);
             failures
         });
         match (failures, self.interrupt.check()) {
@@ -208,15 +214,13 @@ impl MonitorSetup {
     }
 }
 
-/// Returns the end of the displayed branch, unless that is `main`.
-fn last_branch(app: &mut App) -> Result<Option<View>, String> {
-    let timeline = &mut app.context.timeline;
-    let (branch, _) = timeline.position();
-    if branch == BranchId::MAIN {
-        return Ok(None);
-    }
-    let end = timeline.run_tree.at(branch, u64::MAX).map_err(|error| error.to_string())?;
-    Ok(Some(end.view().clone()))
+/// Repeats a run on another thread, since a cluster cannot start within the runtime of a front end.
+fn rerun_aside(run: &RunTree) -> Result<String, String> {
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().spawn_scoped(scope, || rerun(run));
+        let thread = thread.map_err(|error| format!("cannot start a thread: {error}"))?;
+        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    })
 }
 
 const STREAMS_LACK_BRANCH: &str = "the input has ended in a branch, but --trace and --record have only main; \

@@ -17,15 +17,18 @@ use crate::files::alarm::Alarm;
 use crate::files::open_dialogue;
 use crate::tui::clusters::ClusterLink;
 use crate::tui::visit::{Visit, write_hand_in};
-use crate::tui::{Ending, MonitorOptions, RerunFn, write_export};
+use crate::tui::{Ending, MonitorOptions, write_export};
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
+use epaxos_screens::FrontEnd;
+use epaxos_screens::Monitor;
+use epaxos_screens::PlainMonitor;
+use epaxos_screens::Prompt;
+use epaxos_screens::RunKind;
 use epaxos_screens::UiEffect;
 use epaxos_screens::Wins;
-use epaxos_screens::exporting::Export;
 use epaxos_screens::glyphs::{line_to_ascii, line_to_speech};
-use epaxos_screens::{App, PlainMonitor};
 
 /// Who reads the lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,33 +44,27 @@ pub(super) async fn show(
     reader: Reader,
     mut options: MonitorOptions,
     link: ClusterLink,
-    setup: impl FnOnce(App) -> App,
+    setup: impl FnOnce(Monitor) -> Monitor,
 ) -> anyhow::Result<Ending> {
-    let (visit, app) = Visit::begin(&mut options, link.config.clone());
-    let app = setup(app);
-    let is_live = app.context.timeline.is_live();
-    let is_recording = !is_live && !app.context.settings.has_lessons;
+    let front_end = if reader == Reader::Pipe { FrontEnd::Pipe } else { FrontEnd::Plain };
+    let (visit, mut monitor) = Visit::begin(&mut options, link.config.clone(), front_end);
+    monitor.settings_mut().reduces_motion = true;
+    let monitor = setup(monitor);
+    let is_live = monitor.context().timeline.is_live();
+    let is_recording = monitor.context().kind == RunKind::Recording;
     let printer = Printer { reader, ascii: options.ascii };
     if is_live && reader == Reader::Person {
         let replicas = link.config.replicas();
         printer
             .say([format!("{replicas} replicas. Type a command such as put x 1, help or quit.")])?;
     }
-    printer.say(rule_off(&app.context.view().config))?;
-    let monitor = match reader {
-        Reader::Person => PlainMonitor::new(app),
-        Reader::Pipe => PlainMonitor::for_pipe(app),
-    };
+    printer.say(rule_off(&monitor.context().view().config))?;
+    let monitor = PlainMonitor::new(monitor);
+    let mut prompt = Prompt::default();
+    visit.history().iter().for_each(|line| prompt.remember(line));
     let alarm = Some(options.alarm.clone());
-    let mut dialogue = Dialogue {
-        printer,
-        monitor,
-        link,
-        visit,
-        alarm,
-        rerun: options.rerun,
-        failures: Vec::new(),
-    };
+    let mut dialogue =
+        Dialogue { printer, monitor, link, visit, alarm, prompt, failures: Vec::new() };
     dialogue.flush()?;
     if is_recording && io::stdin().is_terminal() {
         print("Type a command such as back, logs, help or quit.\n")?;
@@ -76,13 +73,13 @@ pub(super) async fn show(
     let work = AssertUnwindSafe(options.ended.run_until_cancelled(dialogue.run(is_live)));
     let ended = work.catch_unwind().await;
     dialogue.link.close();
-    let (mut app, errors) = dialogue.monitor.finish();
+    let (mut monitor, errors) = dialogue.monitor.finish();
     let mut failures = dialogue.failures;
     if errors > 0 && reader == Reader::Pipe {
         failures.push(format!("the input caused {}", counted(errors, "error")));
     }
     // Standard output ends with the answer to the last line.
-    match dialogue.visit.end(&mut app, None) {
+    match dialogue.visit.end(&mut monitor, &dialogue.prompt, None) {
         Ok(Some(saved)) if reader == Reader::Person || io::stderr().is_terminal() => notify(&saved),
         Ok(_) => {}
         // A script may run as a user without a home, who has never had a state folder.
@@ -94,7 +91,7 @@ pub(super) async fn show(
     match ended.unwrap_or_else(|panic| resume_unwind(panic)).transpose() {
         // A reader that leaves early is no failure, and must not hide the errors before that.
         Err(error) if failures.is_empty() || !is_closed_pipe(&error) => Err(error),
-        _ => Ok(Ending { app, failures }),
+        _ => Ok(Ending { monitor, failures }),
     }
 }
 
@@ -112,7 +109,8 @@ struct Dialogue {
     visit: Visit,
     /// `None` once the reader knows of it.
     alarm: Option<Alarm>,
-    rerun: RerunFn,
+    /// It has the history of the lines that a person has typed.
+    prompt: Prompt,
     failures: Vec<String>,
 }
 
@@ -134,7 +132,7 @@ impl Dialogue {
             tokio::select! {
                 line = lines.recv(), if self.monitor.is_ready() => {
                     match line.transpose()?.map(String::from_utf8).transpose() {
-                        Ok(text) => self.monitor.enter(text.as_deref()),
+                        Ok(text) => self.enter(text.as_deref()),
                         Err(_) => self.monitor.refuse("the line is not UTF-8"),
                     }
                 }
@@ -142,11 +140,18 @@ impl Dialogue {
                     let Some(report) = report else { bail!("the cluster has ended") };
                     self.report(report);
                 }
-                () = yield_now(), if self.monitor.is_searching() => self.monitor.continue_search(),
+                () = yield_now(), if self.monitor.has_job() => self.monitor.continue_job(),
                 _ = ticks.tick() => self.monitor.pass_time(TICK),
             }
         }
         Ok(self.flush()?)
+    }
+
+    fn enter(&mut self, text: Option<&str>) {
+        if self.printer.reader == Reader::Person {
+            self.prompt.remember(text.unwrap_or_default());
+        }
+        self.monitor.enter(text);
     }
 
     fn report(&mut self, report: Report) {
@@ -164,12 +169,12 @@ impl Dialogue {
                 UiEffect::Request(request) => _ = self.link.requests.send(request),
                 UiEffect::StoreWins(new) => self.save_wins(new)?,
                 UiEffect::HandIn => self.monitor.hand_in(self.visit.stored_wins(), write_hand_in),
-                UiEffect::Export(export) => self.export(&export)?,
-                UiEffect::RunLive => {
-                    let result = self.rerun();
-                    self.monitor.tell(result);
+                // The name `-` stands for standard output.
+                UiEffect::Write(target, text) if target.file.as_deref() == Some("-") => {
+                    print(&text)?
                 }
-                // The commands for all others need the screen.
+                UiEffect::Write(target, text) => self.monitor.tell(write_export(&target, &text)),
+                // All others concern the screen.
                 _ => {}
             }
         }
@@ -183,24 +188,6 @@ impl Dialogue {
             notify(&shown::lines(&self.printer.encoded(complaint)));
         }
         printed
-    }
-
-    /// Writes an export to its file, or for the name `-` to standard output.
-    fn export(&mut self, export: &Export) -> Result<(), OutputError> {
-        match self.monitor.app().export_job(export.format)() {
-            Ok(text) if export.file.as_deref() == Some("-") => return print(&text),
-            text => self.monitor.tell(text.and_then(|text| write_export(export, &text))),
-        }
-        Ok(())
-    }
-
-    /// Repeats the displayed branch on another thread, since a cluster cannot start within this runtime.
-    fn rerun(&self) -> Result<String, String> {
-        let run = self.monitor.app().shown_branch();
-        let rerun = self.rerun;
-        let thread = std::thread::Builder::new().spawn(move || rerun(&run));
-        let thread = thread.map_err(|error| format!("cannot start a thread: {error}"))?;
-        thread.join().unwrap_or_else(|panic| resume_unwind(panic))
     }
 
     fn save_wins(&mut self, new: Wins) -> Result<(), OutputError> {

@@ -13,7 +13,7 @@ use crate::cli::{grade, monitor, rerun, terminal};
 use crate::files::{FileKind, read_bytes};
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::saved_failure::SavedFailure;
-use crate::tui::state_folder::RunKind;
+use crate::tui::state_folder::RunSource;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
@@ -127,7 +127,7 @@ pub(crate) fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> 
     let mut run = replay(file, &bytes)?;
     replay_to_end(&mut run.recorded.run_tree).with_context(|| name(file))?;
     let config = run.recorded.run_tree.config().clone();
-    monitor::look_at(screen, config, |app| app.with_opened_run(&name(file), run))
+    monitor::look_at(screen, config, |monitor| monitor.with_opened_run(&name(file), run))
 }
 
 /// Opens the run that the last monitor has saved, or with `only_typed` the last one that a person has typed.
@@ -136,7 +136,7 @@ pub(crate) fn resume(only_typed: bool, screen: &ScreenArguments) -> anyhow::Resu
         Preferences::of(screen)?.state_folder().map(|folder| folder.runs()).unwrap_or_default();
     let last =
         runs.first().context("no run is saved yet; the monitor saves its run when it ends")?;
-    let last_typed = runs.iter().find(|file| RunKind::of(file) == RunKind::Typed);
+    let last_typed = runs.iter().find(|file| RunSource::of(file) == RunSource::Typed);
     let file = if only_typed {
         last_typed
             .context("no typed run is saved; without --typed, resume opens the last piped one")?
@@ -148,16 +148,15 @@ pub(crate) fn resume(only_typed: bool, screen: &ScreenArguments) -> anyhow::Resu
     let (mut run_tree, bookmarks) =
         restored.map_err(|reason| anyhow!("cannot resume {}: {reason}", file.display()))?;
     replay_to_end(&mut run_tree).with_context(|| format!("cannot resume {}", file.display()))?;
-    monitor::look_at(screen, run_tree.config().clone(), |app| {
-        let mut app = app.with_recording(run_tree);
-        app.context.timeline.bookmarks = bookmarks;
+    monitor::look_at(screen, run_tree.config().clone(), |monitor| {
+        let mut monitor = monitor.with_recording(run_tree).with_bookmarks(bookmarks);
         let name = if file == last { "last run" } else { "last typed run" };
         let greeting = format!("this is your {name}; a command continues it in a branch");
-        app.context.notify(greeting, Severity::Plain);
+        monitor.notify(greeting, Severity::Plain);
         if last_typed.is_some_and(|typed| typed != file) {
-            app.add_tip("this run was piped, and epaxos-tui resume --typed opens the last one that you typed");
+            monitor.add_tip("this run was piped, and epaxos-tui resume --typed opens the last one that you typed");
         }
-        app
+        monitor
     })
 }
 

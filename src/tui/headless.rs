@@ -8,9 +8,9 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use tokio::sync::mpsc::UnboundedReceiver;
 
+use crate::tui::BACKLOG_MAX;
 use crate::tui::clusters::{drain, weight};
 use crate::tui::pacing::FRAME;
-use crate::tui::{BACKLOG_MAX, TICK};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
@@ -52,14 +52,13 @@ pub(crate) async fn watch(
     app.update(ScreenEvent::Resize(width, height));
     backlog.set_limit(BACKLOG_MAX);
     let start = Instant::now();
-    let mut ticks = tokio::time::interval(TICK);
-    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let (mut frames, mut drawn) = (0, None);
     let mut skipped = SkippedSteps::default();
     let mut next_frame = tokio::time::Instant::now();
     loop {
-        let current = app.context.version();
-        let event = tokio::select! {
+        let current = app.context().version();
+        let wake_at = start + app.next_wake(FRAME);
+        let events = tokio::select! {
             biased;
             () = &mut ended => break,
             () = tokio::time::sleep_until(next_frame), if drawn != Some(current) => {
@@ -68,24 +67,25 @@ pub(crate) async fn watch(
                 next_frame = tokio::time::Instant::now() + FRAME;
                 continue;
             }
-            _ = ticks.tick() => ScreenEvent::Tick(start.elapsed()),
+            () = tokio::time::sleep_until(wake_at.into()) => app.wake(start.elapsed()),
             report = reports.recv() => match report {
-                Some(report) => ScreenEvent::Reports(drain(report, &mut reports)),
+                Some(report) => vec![ScreenEvent::Reports(drain(report, &mut reports))],
                 None => break,
             },
         };
-        if let ScreenEvent::Reports(reports) = &event {
-            for report in reports {
-                skipped.record(report);
+        for event in events {
+            if let ScreenEvent::Reports(reports) = &event {
+                for report in reports {
+                    skipped.record(report);
+                }
             }
+            let processed = weight(&event);
+            // The effects would need a user or a terminal.
+            app.update_at(start.elapsed(), event);
+            backlog.acknowledge(processed);
         }
-        let processed = weight(&event);
-        // The effects would need a user or a terminal.
-        app.context.clock = Some(start.elapsed());
-        app.update(event);
-        backlog.acknowledge(processed);
     }
-    let (steps, skipped) = (app.context.view().log.len(), skipped.total());
+    let (steps, skipped) = (app.context().view().log.len(), skipped.total());
     HeadlessReport { frames, behind: reports.len(), steps, skipped }
 }
 

@@ -12,7 +12,7 @@ use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::registry::LookupSpan;
 use tui_logger::{TuiLoggerLevelOutput, TuiLoggerSmartWidget, TuiWidgetEvent, TuiWidgetState};
 
-use epaxos_screens::command::LogKey;
+use epaxos_screens::pane_key::LogKey;
 use epaxos_screens::panes::log::{LogPane, ProgramLog};
 use epaxos_screens::theme::Theme;
 

@@ -28,7 +28,6 @@ pub(crate) mod environment;
 pub(crate) mod visit;
 
 mod asciicast;
-mod demo;
 mod ending;
 mod log;
 mod options;
@@ -49,7 +48,6 @@ use crate::files::alarm::Alarm;
 use crate::files::streams;
 use crate::tui::asciicast::Asciicast;
 use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
-use crate::tui::demo::SeparateDemo;
 use crate::tui::input::Inputs;
 use crate::tui::input::parser::TerminalInput;
 use crate::tui::pacing::Pacing;
@@ -58,18 +56,21 @@ use crate::tui::terminal::TerminalScreen;
 use crate::tui::visit::{Visit, write_hand_in};
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_screens::FrontEnd;
+use epaxos_screens::Monitor;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::Severity;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::picture;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::theme::Theme;
+use futures::future::OptionFuture;
 
 pub use crate::tui::ending::Ending;
 pub(crate) use crate::tui::log::log_layer;
 pub use crate::tui::log::log_pane;
 pub use crate::tui::options::MonitorOptions;
-pub(crate) use crate::tui::options::{Opening, RerunFn};
+pub(crate) use crate::tui::options::Opening;
 pub(crate) use crate::tui::workers::write_export;
 
 /// Runs the monitor on a link until the user quits, and restores the terminal in every case. `setup` prepares the
@@ -79,30 +80,31 @@ pub(crate) use crate::tui::workers::write_export;
 pub fn show(
     mut options: MonitorOptions,
     link: ClusterLink,
-    setup: impl FnOnce(App) -> App,
+    setup: impl FnOnce(Monitor) -> Monitor,
     host: Option<&mut dyn ClusterHost>,
 ) -> io::Result<Ending> {
     let runtime = tokio::runtime::Handle::current();
-    let (visit, mut app) = Visit::begin(&mut options, link.config.clone());
-    app.context.settings.starts_clusters = host.is_some();
-    app.screens.panes.log = log_pane();
-    app.mode = if options.opening == Opening::Panes { Mode::Normal } else { Mode::Prompt };
+    let (visit, mut monitor) = Visit::begin(&mut options, link.config.clone(), FrontEnd::Terminal);
+    monitor.settings_mut().starts_clusters = host.is_some();
     if options.opening == Opening::Demo {
-        app.context.start_demo();
+        monitor.start_demo();
     }
     // The first step of a lesson plays too.
-    app.context.clock = Some(Duration::ZERO);
-    let mut app = setup(app);
+    monitor.set_clock(Duration::ZERO);
+    let mut monitor = setup(monitor);
     let theme_is_guess = visit.theme.is_none();
     if theme_is_guess {
         match environment::theme_of_background() {
-            Some(theme) => app.context.settings.theme = theme,
-            None => app.add_tip(THEME_TIP),
+            Some(theme) => monitor.settings_mut().theme = theme,
+            None => monitor.add_tip(THEME_TIP),
         }
     }
     if !options.ascii && environment::is_in_tmux_without_locale() {
-        app.add_tip("if arrows appear as _, start with --ascii");
+        monitor.add_tip("if arrows appear as _, start with --ascii");
     }
+    let mode = if options.opening == Opening::Panes { Mode::Normal } else { Mode::Prompt };
+    let log = options.log.take().unwrap_or_else(log_pane);
+    let app = App::of(monitor, mode).with_log(log).with_history(visit.history());
     let (signals, mut screen) = {
         let _entered = runtime.enter();
         (Signals::new()?, TerminalScreen::enter(options.mouse)?)
@@ -113,10 +115,10 @@ pub fn show(
     let workers = Workers::new();
     link.backlog.set_limit(BACKLOG_MAX);
     let start = Instant::now();
-    let MonitorOptions { rerun, ended, alarm, .. } = options;
+    let MonitorOptions { ended, alarm, .. } = options;
     let cast = options.screen_recording.map(|file| Asciicast::new(file, screen.size()));
-    let mut monitor = Monitor {
-        first_theme: app.context.theme(),
+    let mut terminal = TerminalMonitor {
+        first_theme: app.context().theme(),
         cast: cast.transpose()?,
         app,
         screen,
@@ -131,18 +133,17 @@ pub fn show(
         failures: Vec::new(),
         workers,
         start,
-        rerun,
     };
     // A panic continues after the run and the history are saved.
-    let ended = catch_unwind(AssertUnwindSafe(|| runtime.block_on(monitor.run())));
-    let ending = monitor.end();
+    let ended = catch_unwind(AssertUnwindSafe(|| runtime.block_on(terminal.run())));
+    let ending = terminal.end();
     ended.unwrap_or_else(|panic| resume_unwind(panic)).map(|()| ending)
 }
 
-struct Monitor<'a> {
+struct TerminalMonitor<'a> {
     app: App,
-    /// The demo that covers the app, if any.
-    demo: Option<SeparateDemo>,
+    /// The cluster of a demo that covers the user's run. It ends with its link.
+    demo: Option<ClusterLink>,
     screen: TerminalScreen,
     /// Whether the theme is a guess, because the terminal has not reported its background yet.
     theme_is_guess: bool,
@@ -160,10 +161,9 @@ struct Monitor<'a> {
     failures: Vec<String>,
     workers: Workers,
     start: Instant,
-    rerun: RerunFn,
 }
 
-impl Monitor<'_> {
+impl TerminalMonitor<'_> {
     /// Runs the event loop, and restores the terminal.
     async fn run(&mut self) -> io::Result<()> {
         let ended = self.event_loop().await;
@@ -177,8 +177,10 @@ impl Monitor<'_> {
     fn end(mut self) -> Ending {
         // The terminal may have closed.
         let say = |sentence: &str| _ = writeln!(streams::stdout(), "{sentence}");
-        let chosen = Some(self.app.context.theme()).filter(|theme| *theme != self.first_theme);
-        match self.visit.end(&mut self.app, chosen) {
+        let chosen = Some(self.app.context().theme()).filter(|theme| *theme != self.first_theme);
+        let prompt = self.app.prompt().clone();
+        let mut monitor = self.app.into_monitor();
+        match self.visit.end(&mut monitor, &prompt, chosen) {
             Ok(saved) => saved.iter().for_each(|sentence| say(sentence)),
             Err(error) => self.failures.push(format!("{error:#}")),
         }
@@ -191,36 +193,38 @@ impl Monitor<'_> {
                 Err(sentence) => self.failures.push(sentence),
             }
         }
-        Ending { app: self.app, failures: self.failures }
+        Ending { monitor, failures: self.failures }
     }
 
     /// Opens a window if a file of the run can no longer be written. The next answer would replace a message.
     fn show_alarm(&mut self) {
-        if let Some(alarm) = self.alarm.take_if(|alarm| alarm.cause().is_some()) {
+        // The end of a demo would close the window.
+        if let Some(alarm) =
+            self.alarm.take_if(|alarm| alarm.cause().is_some() && self.demo.is_none())
+        {
             let cause = alarm.cause().unwrap_or_default().to_owned();
             let lines = vec![cause, "The run goes on, but this file ends here.".to_owned()];
-            self.app.context.feedback.output = Some(("write error".to_owned(), lines));
-            self.app.context.notify("a file of this run is incomplete", Severity::Bad);
-            self.app.settle();
+            self.app.call(|monitor| monitor.show_window("write error".to_owned(), lines));
+            self.fail("a file of this run is incomplete");
         }
     }
 
-    /// Returns the app on the screen.
-    fn shown(&self) -> &App {
-        self.demo.as_ref().map_or(&self.app, |demo| &demo.app)
+    /// Shows an error.
+    fn fail(&mut self, sentence: impl Into<String>) {
+        self.app.call(|monitor| monitor.notify(sentence, Severity::Bad));
     }
 
     fn draw(&mut self) -> io::Result<()> {
-        let picture = self.cast.is_some().then(|| picture::of(self.shown()));
+        let picture = self.cast.is_some().then(|| picture::of(&self.app));
         if let Some((cast, picture)) = self.cast.as_mut().zip(picture)
             && let Err(error) = cast.record(self.start.elapsed(), picture)
         {
             let sentence = format!("--record-screen has stopped: {error}");
-            self.app.context.notify(sentence.clone(), Severity::Bad);
+            self.fail(sentence.clone());
             self.failures.push(sentence);
             self.cast = None;
         }
-        self.screen.draw(self.demo.as_ref().map_or(&self.app, |demo| &demo.app))
+        self.screen.draw(&self.app)
     }
 
     /// Draws the screen, and processes input and reports, until the user quits.
@@ -228,71 +232,57 @@ impl Monitor<'_> {
         let mut input = Inputs::new()?;
         // A new window may get its size just after the start, before the input listens for that.
         self.read_size()?;
-        let mut ticks = ticks();
         let mut drawn = None;
         let now = tokio::time::Instant::now;
-        let (mut pacing, mut next_play_tick, mut next_movement) =
-            (Pacing::new(now()), now(), now());
+        let mut pacing = Pacing::new(now());
         let background_deadline = now() + BACKGROUND_TIMEOUT;
         loop {
-            let stale = drawn != Some(self.shown().context.version());
-            let is_moving = self.shown().is_moving();
+            let stale = drawn != Some(self.app.context().version());
             let frame_at = pacing.frame_at;
             let frame_at =
                 if self.theme_is_guess { frame_at.max(background_deadline) } else { frame_at };
-            let event = tokio::select! {
+            let wake_at = self.start + self.app.next_wake(pacing.usual);
+            let events = tokio::select! {
                 biased;
                 input = input.next() => {
                     pacing.on_input(now());
                     // Without an input, the terminal has closed.
-                    self.receive(input?.ok_or(Errno::IO)?)?
+                    Vec::from_iter(self.receive(input?.ok_or(Errno::IO)?)?)
                 }
                 () = self.ended.cancelled() => return Ok(()),
                 signal = self.signals.next() => {
                     self.suspend(signal).await?;
                     drawn = None;
-                    None
+                    continue;
                 }
                 result = self.workers.next() => {
                     self.show_result(result)?;
-                    drawn = None;
-                    None
+                    vec![ScreenEvent::Frame]
                 }
                 () = tokio::time::sleep_until(frame_at), if stale => {
                     let began = now();
                     self.draw()?;
-                    pacing.adapt(is_moving, now() - began);
-                    drawn = Some(self.shown().context.version());
+                    pacing.adapt(self.app.is_moving(), now() - began);
+                    drawn = Some(self.app.context().version());
                     pacing.on_frame(now());
-                    None
+                    continue;
                 }
-                _ = ticks.tick() => Some(ScreenEvent::Tick(self.start.elapsed())),
-                () = tokio::time::sleep_until(next_movement), if is_moving => {
-                    next_movement = now() + pacing.usual;
-                    Some(ScreenEvent::Frame)
-                }
-                reports = SeparateDemo::next(self.demo.as_mut()) => {
-                    self.update_demo(reports);
-                    None
+                () = tokio::time::sleep_until(wake_at.into()) => self.app.wake(self.start.elapsed()),
+                Some(reports) = OptionFuture::from(self.demo.as_mut().map(ClusterLink::next)) => {
+                    vec![ScreenEvent::DemoReports(reports)]
                 }
                 reports = self.link.next_from(pacing.reports_at) => {
                     pacing.on_reports(now(), reports.len());
                     log::log_turning_points(&reports);
-                    Some(ScreenEvent::Reports(reports))
+                    vec![ScreenEvent::Reports(reports)]
                 }
-                // In play mode, the app needs ticks at the rate of the steps.
-                () = tokio::time::sleep_until(next_play_tick), if self.shown().context.pace().is_some() => {
-                    next_play_tick = now() + self.shown().context.pace().unwrap_or(TICK);
-                    Some(ScreenEvent::Tick(self.start.elapsed()))
-                }
-                // A background job of the app has the lowest priority.
-                () = std::future::ready(()), if self.app.context.has_job() => {
-                    Some(ScreenEvent::ContinueJob)
-                }
+                // A job of the app has the lowest priority.
+                () = std::future::ready(()), if self.app.context().has_job() => vec![ScreenEvent::ContinueJob],
             };
-            let Some(event) = event else { continue };
-            if self.process(event, &mut drawn)?.is_break() {
-                return Ok(());
+            for event in events {
+                if self.process(event, &mut drawn)?.is_break() {
+                    return Ok(());
+                }
             }
         }
     }
@@ -314,11 +304,10 @@ impl Monitor<'_> {
             self.show_alarm();
         }
         let processed = weight(&event);
-        self.app.context.clock = Some(self.start.elapsed());
-        let Some(event) = self.pass_demo(event, drawn) else {
-            return Ok(ControlFlow::Continue(()));
-        };
-        let effects = self.app.update(event);
+        let effects = self.app.update_at(self.start.elapsed(), event);
+        while let Some(task) = self.app.call(Monitor::take_task) {
+            self.workers.run(task);
+        }
         self.link.backlog.acknowledge(processed);
         for effect in effects {
             match effect {
@@ -331,7 +320,7 @@ impl Monitor<'_> {
                     let is_demo = effect == UiEffect::Demo;
                     if let Err(error) = if is_demo { self.start_demo() } else { self.reset() } {
                         let sentence = format!("cannot start a cluster: {error:#}");
-                        self.app.context.notify(sentence, Severity::Bad);
+                        self.fail(sentence);
                     }
                     *drawn = None;
                     // Pasted commands may have waited for the cluster.
@@ -350,52 +339,20 @@ impl Monitor<'_> {
         // The new cluster may need the ports of the old one.
         self.link.close();
         let files = clusters::ask(self.host.as_deref_mut(), |host| Ok(host.stop()))?;
-        self.app.context.settings.has_outputs = false;
+        self.app.call(Monitor::close_outputs);
         let started = clusters::ask(self.host.as_deref_mut(), |host| host.start());
         self.link = started.map_err(|error| anyhow::anyhow!("{error}; reset tries again"))?;
         self.link.backlog.set_limit(BACKLOG_MAX);
-        let saved = self.visit.save_replaced_run(&self.app);
+        let saved = self.visit.save_replaced_run(self.app.monitor());
         self.app.open_cluster(self.link.config.clone(), saved.into_iter().chain(files).collect());
         Ok(())
     }
 
     fn start_demo(&mut self) -> anyhow::Result<()> {
         let link = clusters::ask(self.host.as_deref_mut(), |host| host.start_demo())?;
-        self.demo = Some(SeparateDemo::new(&self.app, link));
+        self.app.call(|monitor| monitor.open_demo(link.config.clone()));
+        self.demo = Some(link);
         Ok(())
-    }
-
-    fn update_demo(&mut self, event: ScreenEvent) {
-        self.app.context.clock = Some(self.start.elapsed());
-        if let Some(demo) = &mut self.demo {
-            demo.update(event, &self.app);
-        }
-    }
-
-    /// Gives an event to the demo that covers the app, or ends the demo at an input. Returns the event if
-    /// the app needs it too.
-    fn pass_demo(
-        &mut self,
-        event: ScreenEvent,
-        drawn: &mut Option<(u64, u64)>,
-    ) -> Option<ScreenEvent> {
-        match event {
-            _ if self.demo.is_none() => {}
-            _ if self.shown().pauses_demo(&event) => {
-                self.update_demo(event);
-                return None;
-            }
-            _ if event.is_input() => {
-                (self.demo, *drawn) = (None, None);
-                return self.app.return_from_demo(event);
-            }
-            ScreenEvent::Mouse(_) => return None,
-            ScreenEvent::Tick(_) | ScreenEvent::Frame | ScreenEvent::Resize(..) => {
-                self.update_demo(event.clone());
-            }
-            _ => {}
-        }
-        Some(event)
     }
 
     /// Processes a report of the terminal, or returns the user's input.
@@ -404,12 +361,14 @@ impl Monitor<'_> {
             TerminalInput::Event(event) => return Ok(screen_event(event)),
             // If the user has chosen a theme in the meantime, it stays.
             TerminalInput::Background(lightness) => {
-                let settings = &mut self.app.context.settings;
-                if std::mem::take(&mut self.theme_is_guess) && settings.theme == self.first_theme {
-                    settings.theme = Theme::of_background(lightness);
-                    self.first_theme = settings.theme;
-                    self.app.remove_tip(THEME_TIP);
-                    self.app.settle();
+                if std::mem::take(&mut self.theme_is_guess)
+                    && self.app.context().theme() == self.first_theme
+                {
+                    self.first_theme = Theme::of_background(lightness);
+                    self.app.call(|monitor| {
+                        monitor.settings_mut().theme = self.first_theme;
+                        monitor.remove_tip(THEME_TIP);
+                    });
                 }
             }
             TerminalInput::Keyboard { distinct_escape: false } => {
@@ -417,7 +376,7 @@ impl Monitor<'_> {
             }
             TerminalInput::Keyboard { distinct_escape: true } => {}
             TerminalInput::Position { typed, english } => {
-                self.app.context.settings.keyboard.learn(typed, english);
+                self.app.call(|monitor| monitor.settings_mut().keyboard.learn(typed, english));
             }
         }
         Ok(None)
@@ -427,35 +386,34 @@ impl Monitor<'_> {
     fn execute(&mut self, effect: UiEffect) -> io::Result<()> {
         match effect {
             // The signal stops the whole job, which includes this process.
-            UiEffect::Suspend => suspend::stop_job()
-                .unwrap_or_else(|sentence| self.app.context.notify(sentence, Severity::Bad)),
+            UiEffect::Suspend => suspend::stop_job().unwrap_or_else(|sentence| self.fail(sentence)),
             UiEffect::CaptureMouse(capture) => self.screen.capture_mouse(capture)?,
             UiEffect::Request(request) => self.send(request),
             UiEffect::Copy(text) => self.workers.copy(text),
             UiEffect::Save(save) => {
                 let picture = picture::of(&self.app);
-                self.workers.save(save, picture, self.app.context.theme());
+                self.workers.save(save, picture, self.app.context().theme());
             }
-            UiEffect::Export(export) => {
-                let job = self.app.export_job(export.format);
-                self.workers.export(export, job);
+            // If the cluster of the demo has ended, so do its reports.
+            UiEffect::DemoRequest(request) => {
+                _ = self.demo.as_ref().map(|demo| demo.requests.send(request))
             }
-            UiEffect::CopyToken => self.workers.copy_token(self.app.shown_branch()),
-            UiEffect::Find => match self.app.context.prepare_search() {
-                Ok((search, cancelled)) => self.workers.search(search, cancelled),
-                Err(sentence) => self.app.context.notify(sentence, Severity::Bad),
-            },
-            UiEffect::RunLive => self.workers.rerun(self.rerun, self.app.shown_branch()),
+            UiEffect::EndDemo => self.demo = None,
             UiEffect::StoreWins(new) => match self.visit.save_wins(new) {
-                Ok(all) => self.app.add_wins(all),
-                Err(error) => self.app.context.notify(format!("{error:#}"), Severity::Bad),
+                Ok(all) => self.app.call(|monitor| monitor.add_wins(all)),
+                Err(error) => self.fail(format!("{error:#}")),
             },
             UiEffect::HandIn => {
-                if let Some(text) = self.app.hand_in(self.visit.stored_wins(), write_hand_in) {
+                if let Some(text) = self
+                    .app
+                    .call(|monitor| monitor.hand_in(self.visit.stored_wins(), write_hand_in))
+                {
                     self.workers.copy(text);
                 }
             }
-            UiEffect::Quit
+            // The workers write the exports.
+            UiEffect::Write(..)
+            | UiEffect::Quit
             | UiEffect::Redraw
             | UiEffect::Reset
             | UiEffect::Demo
@@ -469,22 +427,15 @@ impl Monitor<'_> {
         if let Some(sequence) = &result.escape_sequence {
             self.screen.send(sequence)?;
         }
-        if let Some((cancelled, outcome)) = result.search {
-            self.app.finish_search(&cancelled, outcome);
-            self.app.update(ScreenEvent::Tick(self.start.elapsed()));
-            return Ok(());
-        }
-        self.app.context.notify(result.message, result.severity);
-        if let Some((title, text)) = result.output {
-            self.app.context.feedback.output = Some((title, vec![text]));
-            self.app.settle();
+        if let Some(finished) = result.result {
+            self.app.call(|monitor| monitor.finish_task(&result.ticket, finished));
         }
         Ok(())
     }
 
     fn send(&mut self, request: ScriptRequest) {
         if self.link.requests.send(request).is_err() {
-            self.app.context.notify("the cluster has ended", Severity::Bad);
+            self.fail("the cluster has ended");
         }
     }
 
@@ -524,13 +475,6 @@ fn screen_event(event: Event) -> Option<ScreenEvent> {
     }
 }
 
-/// Returns the regular ticks of the screen. After a late tick, the next one is a full interval later.
-fn ticks() -> tokio::time::Interval {
-    let mut ticks = tokio::time::interval(TICK);
-    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    ticks
-}
-
 /// The maximum delay of the first frame while the terminal has not reported its background. A later
 /// report still sets the theme.
 const BACKGROUND_TIMEOUT: Duration = Duration::from_millis(100);
@@ -541,6 +485,3 @@ const THEME_TIP: &str = "if your background is white, type theme light";
 /// The maximum weight of unprocessed reports. It corresponds to some hundred megabytes, or to a
 /// burst of 20,000 commands.
 const BACKLOG_MAX: u64 = 1_000_000;
-
-/// The interval of [`ScreenEvent::Tick`].
-pub(crate) const TICK: Duration = Duration::from_millis(500);

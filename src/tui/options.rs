@@ -7,13 +7,13 @@ use crate::files::output::OutputStream;
 use crate::tui::state_folder::StateFolder;
 use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::FailedTest;
-use epaxos_screens::context::ShownCluster;
+use epaxos_screens::RunKind;
 use epaxos_screens::keys::KeyBindings;
+use epaxos_screens::panes::log::LogPane;
 use epaxos_screens::screens;
 use epaxos_screens::theme::Theme;
 
 /// The options of the monitor.
-#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct MonitorOptions {
     /// Whether to draw with ASCII only.
     pub ascii: bool,
@@ -21,16 +21,10 @@ pub struct MonitorOptions {
     pub theme: Option<Theme>,
     /// Whether the monitor receives mouse events from the start.
     pub mouse: bool,
-    /// Whether processes on other hosts may connect to the replicas without a certificate.
-    pub insecure: bool,
-    /// Whether the replicas of this process store their state in a data folder.
-    pub has_data: bool,
-    /// Whether options such as `--record` write the run to files.
-    pub has_outputs: bool,
     /// The test that the cluster has failed, if any.
     pub failed_test: Option<FailedTest>,
-    /// The cluster on the screen.
-    pub cluster: ShownCluster,
+    /// What the first run is.
+    pub kind: RunKind,
     /// What the monitor does first.
     pub opening: Opening,
     /// The title and the lines of a window that is open at the start.
@@ -39,10 +33,12 @@ pub struct MonitorOptions {
     pub state: Option<StateFolder>,
     /// The file that receives the screen as an asciicast, if any.
     pub screen_recording: Option<OutputStream>,
+    /// The pane with the log of the program, unless it is the usual one.
+    pub log: Option<LogPane>,
     /// The key bindings.
     pub keys: KeyBindings,
     /// Repeats a run on a new gRPC cluster.
-    pub rerun: RerunFn,
+    pub rerun: Option<RerunFn>,
     /// Cancelled when the process must exit.
     pub ended: CancellationToken,
     /// Tells that a file such as that of `--record` can no longer be written.
@@ -66,23 +62,20 @@ pub(crate) type RerunFn = fn(&RunTree) -> Result<String, String>;
 
 impl Default for MonitorOptions {
     fn default() -> Self {
-        let rerun: RerunFn = |_| Err("this program cannot start another cluster".to_owned());
         let (keys, ended) = (screens::key_bindings(), CancellationToken::new());
         Self {
             ascii: false,
             theme: None,
             mouse: true,
-            insecure: false,
-            has_data: false,
-            has_outputs: false,
             failed_test: None,
-            cluster: ShownCluster::default(),
+            kind: RunKind::default(),
             opening: Opening::default(),
             window: None,
             state: None,
             screen_recording: None,
+            log: None,
             keys,
-            rerun,
+            rerun: None,
             ended,
             alarm: Alarm::default(),
         }

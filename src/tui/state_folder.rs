@@ -19,8 +19,9 @@ use crate::files::FileKind;
 use crate::files::atomic::{self, IfExists, Readers};
 use epaxos_core::observe::count::size;
 use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_screens::Monitor;
+use epaxos_screens::Prompt;
 use epaxos_screens::Wins;
-use epaxos_screens::app::App;
 use epaxos_screens::context::LessonProgress;
 use epaxos_screens::theme::Theme;
 use epaxos_server::storage::private;
@@ -37,12 +38,12 @@ pub struct StateFolder {
 /// Where the commands of a run came from. A run replaces only runs of its own kind, so that scripts cannot
 /// remove the work of a person.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RunKind {
+pub(crate) enum RunSource {
     Typed,
     Piped,
 }
 
-impl RunKind {
+impl RunSource {
     /// Returns the kind of a saved run.
     pub(crate) fn of(file: &Path) -> Self {
         let is_piped = file.to_string_lossy().ends_with(Self::Piped.name_ending());
@@ -118,26 +119,31 @@ impl StateFolder {
     /// other monitors in the meantime, and a file that it cannot read.
     pub(crate) fn save(
         &self,
-        kind: RunKind,
-        app: &App,
+        kind: RunSource,
+        monitor: &Monitor,
+        prompt: &Prompt,
         start: &UserState,
         theme: Option<Theme>,
     ) -> anyhow::Result<()> {
         // After a panic the run may be damaged, and the history must not suffer from that.
-        let run = catch_unwind(AssertUnwindSafe(|| self.save_run_of(app, kind)))
+        let run = catch_unwind(AssertUnwindSafe(|| self.save_run_of(monitor, kind)))
             .unwrap_or_else(|_| Err(anyhow::anyhow!("cannot save the run")));
         let _lock = self.lock();
         let mut state = self.load()?;
         state.history.retain(|line| !start.history.contains(line));
-        state.history.splice(0..0, app.prompt.history().cloned());
+        state.history.splice(0..0, prompt.history().cloned());
         state.theme = theme.or(state.theme);
-        LessonProgress::merge(&mut state.lessons, &start.lessons, &app.context.settings.lessons);
+        LessonProgress::merge(
+            &mut state.lessons,
+            &start.lessons,
+            &monitor.context().settings.lessons,
+        );
         write(&self.path, STATE, &serde_json::to_vec(&state)?).and(run).map(drop)
     }
 
     /// Saves the run of a monitor. Returns false if it is not a run to save.
-    pub(crate) fn save_run_of(&self, app: &App, kind: RunKind) -> anyhow::Result<bool> {
-        let cx = &app.context;
+    pub(crate) fn save_run_of(&self, monitor: &Monitor, kind: RunSource) -> anyhow::Result<bool> {
+        let cx = &monitor.context();
         if cx.is_run_saved() {
             let run = SavedRun::new(&cx.timeline.run_tree, &cx.timeline.bookmarks);
             self.save_run(&run.map_err(anyhow::Error::msg).context("cannot save the run")?, kind)?;
@@ -145,21 +151,22 @@ impl StateFolder {
         Ok(cx.is_run_saved())
     }
 
-    fn save_run(&self, run: &SavedRun, kind: RunKind) -> anyhow::Result<()> {
+    fn save_run(&self, run: &SavedRun, kind: RunSource) -> anyhow::Result<()> {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
         let folder = self.path.join(RUNS);
-        let name = |kind: RunKind| format!("run-{now:020}{}", kind.name_ending());
+        let name = |kind: RunSource| format!("run-{now:020}{}", kind.name_ending());
         let content = serde_json::to_vec(run)?;
         // A run that the user has resumed and only looked at keeps its file and its kind. A copy would remove
         // another run, or make a piped run count as typed.
         if let Some(saved) = self.runs().into_iter().find(|file| has_content(file, &content))
-            && fs::rename(&saved, folder.join(name(RunKind::of(&saved)))).is_ok()
+            && fs::rename(&saved, folder.join(name(RunSource::of(&saved)))).is_ok()
         {
             return Ok(());
         }
         write(&folder, &name(kind), &content)?;
         let mut bytes = 0;
-        for (age, file) in self.runs().iter().filter(|file| RunKind::of(file) == kind).enumerate() {
+        for (age, file) in self.runs().iter().filter(|file| RunSource::of(file) == kind).enumerate()
+        {
             bytes += fs::metadata(file).map_or(0, |metadata| metadata.len());
             if age >= self.saved_runs || age > 0 && bytes > RUN_BYTES_MAX {
                 // Another monitor may have removed it.

@@ -5,56 +5,60 @@ use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 use crate::files::output::write_numbered;
-use crate::tui::state_folder::{RunKind, StateFolder, UserState};
+use crate::tui::state_folder::{RunSource, StateFolder, UserState};
 use crate::tui::{MonitorOptions, environment};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
 use epaxos_screens::FrontEnd;
+use epaxos_screens::Monitor;
+use epaxos_screens::Prompt;
 use epaxos_screens::keys::Keyboard;
-use epaxos_screens::{App, MonitorSettings, Theme, Wins};
+use epaxos_screens::{MonitorSettings, Theme, Wins};
 
 /// One use of the monitor.
 pub(crate) struct Visit {
     folder: Option<StateFolder>,
     /// The content of the folder at the start.
     start: UserState,
-    run_kind: RunKind,
+    source: RunSource,
     /// The theme that the user has asked for, if any.
     pub theme: Option<Theme>,
 }
 
 impl Visit {
-    /// Returns the visit, and an app that knows the user's history, progress and wins.
-    pub(crate) fn begin(options: &mut MonitorOptions, config: ClusterConfig) -> (Self, App) {
+    /// Returns the visit, and a monitor that knows the user's progress and wins.
+    pub(crate) fn begin(
+        options: &mut MonitorOptions,
+        config: ClusterConfig,
+        front_end: FrontEnd,
+    ) -> (Self, Monitor) {
         let folder = options.state.clone();
         // The end reports a file that cannot be read.
         let start = folder.as_ref().and_then(|folder| folder.load().ok()).unwrap_or_default();
         let theme = options.theme.or_else(environment::required_theme).or(start.theme);
-        let settings = MonitorSettings {
+        let mut settings = MonitorSettings {
             keyboard: Keyboard::of_locale(&environment::locale().unwrap_or_default()),
             ascii: options.ascii,
             mouse: options.mouse,
-            insecure: options.insecure,
-            has_data: options.has_data,
-            cluster: options.cluster,
             lessons: start.lessons.clone(),
             saves_runs: folder.as_ref().is_some_and(|folder| folder.saved_runs > 0),
-            has_outputs: options.has_outputs,
-            front_end: FrontEnd::Terminal,
+            front_end,
             ..MonitorSettings::new(theme.unwrap_or_default(), options.keys.clone())
         };
-        let mut app = App::new(config, settings);
-        app.context.feedback.output = options.window.take();
-        if let Some(test) = options.failed_test.take() {
-            app = app.with_failed_test(test);
+        settings.rerun = options.rerun.unwrap_or(settings.rerun);
+        let mut monitor = Monitor::new(options.kind, config, settings);
+        if let Some((title, lines)) = options.window.take() {
+            monitor.show_window(title, lines);
         }
-        start.history.iter().for_each(|line| app.prompt.remember(line));
+        if let Some(test) = options.failed_test.take() {
+            monitor = monitor.with_failed_test(test);
+        }
         // A script may also use `--plain`, so the front end does not tell who gives the commands.
-        let run_kind = if io::stdin().is_terminal() { RunKind::Typed } else { RunKind::Piped };
-        let visit = Self { folder, start, run_kind, theme };
+        let source = if io::stdin().is_terminal() { RunSource::Typed } else { RunSource::Piped };
+        let visit = Self { folder, start, source, theme };
         // The next win or `hand in` reports a file that cannot be read.
-        app.add_wins(visit.stored_wins().unwrap_or_default());
-        (visit, app)
+        monitor.add_wins(visit.stored_wins().unwrap_or_default());
+        (visit, monitor)
     }
 
     /// Returns the wins that all monitors have stored so far.
@@ -72,8 +76,8 @@ impl Visit {
     }
 
     /// Saves a run that a new cluster replaces. Returns what the user must know about it.
-    pub(crate) fn save_replaced_run(&self, app: &App) -> Option<String> {
-        Some(match (self.folder.as_ref()?.save_run_of(app, self.run_kind), saved_part(app)) {
+    pub(crate) fn save_replaced_run(&self, monitor: &Monitor) -> Option<String> {
+        Some(match (self.folder.as_ref()?.save_run_of(monitor, self.source), saved_part(monitor)) {
             (Ok(false), _) => return None,
             (Ok(true), None) => {
                 "epaxos-tui resume opens the previous run until the next is saved".to_owned()
@@ -86,15 +90,21 @@ impl Visit {
     /// Saves the run and the user's place. Returns a sentence about the run, if it was one to save.
     pub(crate) fn end(
         self,
-        app: &mut App,
+        monitor: &mut Monitor,
+        prompt: &Prompt,
         chosen: Option<Theme>,
     ) -> anyhow::Result<Option<String>> {
-        app.leave_lessons();
+        monitor.show_home();
         let Some(folder) = self.folder else { return Ok(None) };
-        folder.save(self.run_kind, app, &self.start, chosen)?;
-        let part = saved_part(app).map(|part| format!(" {part}")).unwrap_or_default();
+        folder.save(self.source, monitor, prompt, &self.start, chosen)?;
+        let part = saved_part(monitor).map(|part| format!(" {part}")).unwrap_or_default();
         let sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
-        Ok(app.context.is_run_saved().then_some(sentence))
+        Ok(monitor.context().is_run_saved().then_some(sentence))
+    }
+
+    /// Returns the lines of earlier visits, the oldest first.
+    pub(crate) fn history(&self) -> &[String] {
+        &self.start.history
     }
 }
 
@@ -108,8 +118,8 @@ pub(crate) fn write_hand_in(text: &str) -> Result<String, String> {
 }
 
 /// Says which part of a run the monitor has, unless it has all.
-fn saved_part(app: &App) -> Option<String> {
-    let main = app.context.timeline.run_tree.main();
+fn saved_part(monitor: &Monitor) -> Option<String> {
+    let main = monitor.context().timeline.run_tree.main();
     Some(format!("only for its first {}, because {}", counted(main.len(), "step"), main.ended?))
 }
 
@@ -127,8 +137,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let state = Some(StateFolder { path: folder.path().to_owned(), saved_runs: 1 });
         let mut options = MonitorOptions { state, ..MonitorOptions::default() };
-        let (visit, mut app) = Visit::begin(&mut options, ClusterConfig::new(3));
-        let tree = &mut app.context.timeline.run_tree;
+        let (visit, mut monitor) =
+            Visit::begin(&mut options, ClusterConfig::new(3), FrontEnd::Terminal);
+        let tree = &mut monitor.context_mut().timeline.run_tree;
         let replica = ReplicaId(0);
         tree.add_step(
             BranchId::MAIN,
@@ -136,7 +147,7 @@ mod tests {
         );
         tree.record_event(BranchId::MAIN, &ClusterEvent::Throttled { replica, skipped: 9 });
         let part = "saved only for its first 1 step, because the monitor skipped the events";
-        assert!(visit.save_replaced_run(&app).unwrap().contains(part));
-        assert!(visit.end(&mut app, None).unwrap().unwrap().contains(part));
+        assert!(visit.save_replaced_run(&monitor).unwrap().contains(part));
+        assert!(visit.end(&mut monitor, &Prompt::default(), None).unwrap().unwrap().contains(part));
     }
 }

@@ -4,59 +4,42 @@
 use std::env;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
 
 use futures::executor::block_on;
 use ratatui::buffer::Buffer;
 use tokio::sync::mpsc;
 
 use crate::files::output::{Claim, IfExists, WriteError, write_numbered};
-use crate::tui::RerunFn;
 use crate::tui::clipboard::{copy_request, copy_with_tool};
 use epaxos_core::observe::count::counted;
-use epaxos_core::sim::SLOW_BUILD;
-use epaxos_core::timeline::branch_format::token;
-use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
-use epaxos_core::timeline::tree::{BranchId, RunTree};
-use epaxos_screens::context::Severity;
+use epaxos_screens::Task;
+use epaxos_screens::TaskResult;
+use epaxos_screens::Ticket;
 use epaxos_screens::exporting::Export;
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
 use epaxos_screens::theme::Theme;
 
-/// The result of a worker, or a report of its progress.
+/// The result of a worker.
 #[derive(Debug)]
 pub(super) struct WorkerResult {
-    /// The message to show.
-    pub message: String,
-    /// The severity of the message.
-    pub severity: Severity,
+    /// The ticket of its task. Other workers have one that no job shares.
+    pub ticket: Ticket,
+    /// `None` if the user has cancelled the task.
+    pub result: Option<TaskResult>,
     /// An escape sequence for the terminal. Only the screen may write to the terminal.
     pub escape_sequence: Option<String>,
-    /// The title and the text of a window to open.
-    pub output: Option<(String, String)>,
-    /// The outcome of a schedule search, or the reason why it failed. The flag identifies the
-    /// search and tells whether it was cancelled.
-    pub search: Option<(Arc<AtomicBool>, Result<SearchOutcome, String>)>,
     /// Whether the worker was to write a file.
     is_of_file: bool,
 }
 
 impl WorkerResult {
-    fn new(result: Result<String, String>) -> Self {
-        let (message, severity) = match result {
-            Ok(message) => (message, Severity::Good),
-            Err(message) => (message, Severity::Bad),
-        };
+    fn new(said: Result<String, String>) -> Self {
         Self {
-            message,
-            severity,
+            ticket: Ticket::default(),
+            result: Some(TaskResult::Said(said)),
             escape_sequence: None,
-            output: None,
-            search: None,
             is_of_file: false,
         }
     }
@@ -96,117 +79,56 @@ impl Workers {
     pub(super) fn finish_files(mut self) -> Vec<Result<String, String>> {
         let mut results = Vec::new();
         while self.is_writing() {
-            let WorkerResult { message, severity, is_of_file, .. } = block_on(self.next());
-            if is_of_file {
-                results.push(if severity == Severity::Bad { Err(message) } else { Ok(message) });
+            if let WorkerResult { result: Some(TaskResult::Said(said)), is_of_file: true, .. } =
+                block_on(self.next())
+            {
+                results.push(said);
             }
         }
         results
     }
 
-    fn start(&self, job: impl FnOnce() -> WorkerResult + Send + 'static) {
-        self.spawn(false, job);
-    }
-
-    /// Starts a job that the end of the monitor waits for.
-    fn start_file(&mut self, job: impl FnOnce() -> Result<String, String> + Send + 'static) {
-        self.files += 1;
-        self.spawn(true, move || {
-            // Without a result, the end would wait forever.
-            let result = catch_unwind(AssertUnwindSafe(job));
-            WorkerResult::new(
-                result.unwrap_or_else(|_| Err("a defect has ended the export".into())),
-            )
-        });
-    }
-
-    fn spawn(&self, is_of_file: bool, job: impl FnOnce() -> WorkerResult + Send + 'static) {
+    /// Starts a worker. The end of the monitor waits for one that writes a file.
+    fn spawn(
+        &mut self,
+        ticket: Ticket,
+        is_of_file: bool,
+        job: impl FnOnce() -> WorkerResult + Send + 'static,
+    ) {
+        self.files += usize::from(is_of_file);
         let results = self.sender.clone();
+        // This fails if the monitor has exited in the meantime.
+        let send = move |result| _ = results.send(WorkerResult { ticket, is_of_file, ..result });
+        let send_from_thread = send.clone();
         let started = thread::Builder::new().name("worker".to_owned()).spawn(move || {
-            // This fails if the monitor has exited in the meantime.
-            results.send(WorkerResult { is_of_file, ..job() }).ok();
+            // Without a result, the job would never end. With incorrect rules, an assertion of a replica can fail.
+            let failed =
+                |_panic| WorkerResult::new(Err("a defect has ended this job; see the log".into()));
+            send_from_thread(catch_unwind(AssertUnwindSafe(job)).unwrap_or_else(failed));
         });
         if let Err(error) = started {
-            let failed = WorkerResult::new(Err(format!("cannot start a thread: {error}")));
-            self.sender.send(WorkerResult { is_of_file, ..failed }).ok();
+            send(WorkerResult::new(Err(format!("cannot start a thread: {error}"))));
         }
     }
 
+    /// Runs a task of the monitor, and writes its file.
+    pub(crate) fn run(&mut self, task: Task) {
+        self.spawn(task.ticket(), task.makes_file(), move || match task.run() {
+            Some(TaskResult::File(target, text)) => WorkerResult::new(write_export(&target, &text)),
+            result => WorkerResult { result, ..WorkerResult::new(Ok(String::new())) },
+        });
+    }
+
     /// Copies text to the clipboard.
-    pub(crate) fn copy(&self, text: String) {
-        self.start(move || copy(&text));
-    }
-
-    /// Writes the text of an export to its file.
-    pub(crate) fn export(
-        &mut self,
-        target: Export,
-        job: Box<dyn FnOnce() -> Result<String, String> + Send>,
-    ) {
-        self.start_file(move || job().and_then(|text| write_export(&target, &text)));
-    }
-
-    /// Copies the main branch of a run as a token, and shows the token.
-    pub(crate) fn copy_token(&self, run: RunTree) {
-        self.start(move || match token(&run, BranchId::MAIN) {
-            // A terminal can ignore the request to copy without a response. The user can then copy
-            // the token from the window.
-            Ok(token) => {
-                WorkerResult { output: Some(("token".to_owned(), token.clone())), ..copy(&token) }
-            }
-            Err(message) => WorkerResult::new(Err(message)),
-        });
-    }
-
-    /// Searches for a schedule, and regularly reports the progress.
-    pub(crate) fn search(&self, mut search: ScheduleSearch, cancelled: Arc<AtomicBool>) {
-        let results = self.sender.clone();
-        self.start(move || {
-            let mut last_report = Instant::now();
-            let outcome = loop {
-                if cancelled.load(Ordering::Relaxed) {
-                    // The app ignores this outcome, because it has already confirmed the
-                    // cancellation.
-                    break Ok(SearchOutcome::Nothing);
-                }
-                // With incorrect rules, an assertion of a replica can fail.
-                let result = catch_unwind(AssertUnwindSafe(|| search.advance(STATES_AT_ONCE)));
-                match result {
-                    Ok(None) => {}
-                    Ok(Some(outcome)) => break Ok(outcome),
-                    Err(_) => {
-                        let goal = search.goal();
-                        break Err(format!(
-                            "a replica failed during the search for {goal}; see the log"
-                        ));
-                    }
-                }
-                if last_report.elapsed() > PROGRESS_INTERVAL {
-                    last_report = Instant::now();
-                    let advice = search.goal().advice().or(SLOW_BUILD.map(str::to_owned));
-                    let advice = advice.map(|advice| format!("; {advice}")).unwrap_or_default();
-                    let message = format!(
-                        "searching for {}: {}; use cancel to stop{advice}",
-                        search.goal(),
-                        search.progress()
-                    );
-                    let progress = WorkerResult::new(Ok(message));
-                    results.send(WorkerResult { severity: Severity::Plain, ..progress }).ok();
-                }
-            };
-            let result = WorkerResult::new(Ok(String::new()));
-            WorkerResult { search: Some((cancelled, outcome)), ..result }
-        });
-    }
-
-    /// Repeats a run on a new cluster.
-    pub(crate) fn rerun(&self, rerun: RerunFn, run: RunTree) {
-        self.start(move || WorkerResult::new(rerun(&run)));
+    pub(crate) fn copy(&mut self, text: String) {
+        self.spawn(Ticket::default(), false, move || copy(&text));
     }
 
     /// Saves a picture of the screen.
     pub(crate) fn save(&mut self, target: Save, screen: Buffer, theme: Theme) {
-        self.start_file(move || save(&target, &screen, theme));
+        self.spawn(Ticket::default(), true, move || {
+            WorkerResult::new(save(&target, &screen, theme))
+        });
     }
 }
 
@@ -280,12 +202,6 @@ fn write(file: &str, replace: bool, text: &str, replacing: &str) -> Result<Strin
         Err(error) => Err(error.to_string()),
     }
 }
-
-/// The number of states to search before the next check for cancellation.
-const STATES_AT_ONCE: u64 = 50;
-
-/// The interval between two reports of a search.
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 #[cfg(test)]
 mod tests {

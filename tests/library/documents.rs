@@ -348,15 +348,14 @@ fn edits_the_line(name: &str) -> bool {
         Some(ScreenEvent::Key(KeyEvent::new(code, modifier)))
     };
     let mut app =
-        App::new(ClusterConfig::new(3), MonitorSettings::new(Theme::Dark, key_bindings()));
-    app.prompt.remember("get x");
-    app.prompt.remember("put x red");
+        App::new(ClusterConfig::new(3), MonitorSettings::new(Theme::Dark, key_bindings()))
+            .with_history(&["get x".to_owned(), "put x red".to_owned()]);
     app.update(ScreenEvent::Paste("cut text".to_owned()));
     // With cut text, within the history, and amid a line, each key has something to do.
     for key in ["Ctrl-W", "Ctrl-P", "Alt-B"] {
         app.update(event(key).unwrap());
     }
-    let line = |app: &App| (app.prompt.text().to_owned(), app.prompt.cursor_column());
+    let line = |app: &App| (app.prompt().text().to_owned(), app.prompt().cursor_column());
     let before = line(&app);
     event(name).is_some_and(|key| app.update(key).is_empty() && line(&app) != before)
 }

@@ -18,8 +18,8 @@ use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::thresholds::Threshold;
-use epaxos_screens::command::UiCommand;
 use epaxos_screens::context::LessonProgress;
+use epaxos_screens::keys::names;
 use epaxos_screens::{Wins, key_bindings};
 use epaxos_tui::tools::simulate::SimulationSearch;
 use epaxos_tui::tui::state_folder::StateFolder;
@@ -203,7 +203,7 @@ fn each_former_name_means_the_present_one() {
             keys.map(|keys| keys.to_string()).map_err(|error| error.to_string())
         };
         assert_eq!(keys(former), keys(present));
-        assert!(UiCommand::parse(present).is_some() && UiCommand::parse(former).is_none());
+        assert!(names::parse(present).is_some() && names::parse(former).is_none());
     }
     for (former, present) in Named::Event.renamed() {
         let term = |name| Query::term(&format!("event={name}")).unwrap();

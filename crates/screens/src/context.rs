@@ -12,15 +12,16 @@ pub mod checks;
 mod digests;
 pub mod faults;
 mod held;
-mod jobs;
+pub(crate) mod jobs;
 pub(crate) mod neighbourhood;
 mod playback;
 pub(crate) mod preview;
 mod questions;
 mod requests;
+pub(crate) mod run_kind;
 mod run_until;
-mod schedule_search;
 pub(crate) mod selection;
+pub(crate) mod task;
 pub(crate) mod timeline;
 
 pub(crate) mod actions;
@@ -33,10 +34,11 @@ mod demo;
 mod derived;
 mod doubts;
 pub(crate) mod failed_test;
-mod feedback;
+pub(crate) mod feedback;
 pub(crate) mod following;
 pub(crate) mod key_route;
 pub(crate) mod lesson_step;
+pub(crate) mod notice;
 pub(crate) mod observed;
 mod offers;
 mod outage;
@@ -55,14 +57,14 @@ mod watching;
 
 use std::time::Duration;
 
-use crate::command::UiCommand;
-use crate::context::answers::{ONE_LINE, ResultKind};
 use crate::context::checks::Checks;
 use crate::context::course::Course;
+use crate::context::course::active::ActiveLesson;
 use crate::context::demo::Demo;
 use crate::context::derived::Derived;
 use crate::context::failed_test::FailedTest;
 use crate::context::jobs::Jobs;
+use crate::context::notice::Notice;
 use crate::context::playback::Playback;
 use crate::context::player::Ahead;
 use crate::context::questions::QuestionSelection;
@@ -73,8 +75,8 @@ use crate::context::surface::Surface;
 use crate::context::timeline::Timeline;
 use crate::context::waits::Waits;
 use crate::keys::KeyContext;
+use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
-use crate::text;
 use crate::theme::Theme;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterConfig;
@@ -83,13 +85,16 @@ use epaxos_core::observe::view::View;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 
+pub use crate::context::feedback::Feedback;
 pub(crate) use crate::context::feedback::Navigation;
-pub use crate::context::feedback::{Feedback, Severity};
-pub(crate) use crate::context::settings::position_of;
-pub use crate::context::settings::{LessonProgress, MonitorSettings, ShownCluster};
+pub use crate::context::notice::Severity;
+pub use crate::context::run_kind::{Hosting, RunKind};
+pub use crate::context::settings::{LessonProgress, MonitorSettings};
 
 /// The shared state.
 pub struct Context {
+    /// What the run is.
+    pub kind: RunKind,
     /// The run, its branches, and the displayed position.
     pub timeline: Timeline,
     /// The selection that several panes show.
@@ -101,7 +106,7 @@ pub struct Context {
     /// Messages to the user, and actions outside the panes.
     pub feedback: Feedback,
     /// Background work on the run.
-    pub jobs: Jobs,
+    pub(crate) jobs: Jobs,
     /// The automatic playback.
     pub playback: Playback,
     /// What several panes derive from the displayed cluster.
@@ -116,13 +121,14 @@ pub struct Context {
     /// The test that the displayed run has failed.
     pub(crate) failed_test: Option<FailedTest>,
     /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
-    pub(crate) way_back: Option<WayBack>,
+    pub(crate) way_back: Option<RunKind>,
 }
 
 impl Context {
     /// Creates the state for a cluster without events.
-    pub(crate) fn new(config: ClusterConfig, settings: MonitorSettings) -> Self {
+    pub(crate) fn new(kind: RunKind, config: ClusterConfig, settings: MonitorSettings) -> Self {
         Self {
+            kind,
             timeline: Timeline::new(config),
             selection: Selection::default(),
             questions: QuestionSelection::default(),
@@ -176,9 +182,7 @@ impl Context {
             None if self.timeline.is_in_lesson() => Showing::Lesson(self.timeline.quiz),
             None if replay.branch != BranchId::MAIN => Showing::Branch,
             None if self.timeline.is_live() => Showing::Past,
-            None if self.settings.has_lessons && self.timeline.branch().is_empty() => {
-                Showing::Lessons
-            }
+            None if self.kind.is_course() && self.timeline.branch().is_empty() => Showing::Lessons,
             None => Showing::Recording,
         }
     }
@@ -206,8 +210,8 @@ impl Context {
     }
 
     /// Returns the first key of a command in a context as text, or an empty string.
-    pub(crate) fn key(&self, context: KeyContext, command: UiCommand) -> String {
-        self.settings.keys.key(context, command)
+    pub(crate) fn key(&self, context: KeyContext, action: impl Into<Action>) -> String {
+        self.settings.keys.key(context, &action.into())
     }
 
     /// Returns the number of replicas, with joining and removed ones.
@@ -227,12 +231,12 @@ impl Context {
 
     /// Whether the displayed cluster refuses all changes.
     pub(crate) fn is_read_only(&self) -> bool {
-        self.settings.cluster == ShownCluster::ReadOnly && self.showing().is_live()
+        self.kind == RunKind::ReadOnly && self.showing().is_live()
     }
 
     /// Whether the live cluster runs in other processes.
     pub(crate) fn is_elsewhere(&self) -> bool {
-        self.settings.cluster != ShownCluster::Own || self.view().config.external
+        self.kind.is_attached() || self.view().config.external
     }
 
     /// Whether the screen lists the messages that wait for the user. The list would replace a paused story.
@@ -244,10 +248,18 @@ impl Context {
         self.view().conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
     }
 
+    /// Gives a notice to the user: on the screen, or to the printer of a front end without one.
+    pub(crate) fn tell(&mut self, notice: Notice) {
+        if self.front_end().has_screen() {
+            self.feedback.show(notice);
+        } else {
+            self.feedback.keep_for_printer(notice);
+        }
+    }
+
     /// Shows a message above the prompt. It replaces the previous one.
     pub fn notify(&mut self, text: impl Into<String>, severity: Severity) {
-        self.feedback.message = Some((text.into(), severity));
-        self.feedback.revision += 1;
+        self.tell(Notice::Message(text.into(), severity));
     }
 
     /// Explains once why a key has no effect, if the keyboard has letters of another script and its
@@ -275,67 +287,15 @@ impl Context {
 
     /// Shows the result of a command: one line above the prompt, several lines in a window.
     pub fn show_result(&mut self, title: String, output: ScriptResult) {
-        match output {
-            Err(sentence) => {
-                self.feedback.answers.add_error(sentence.clone());
-                self.notify(sentence, Severity::Bad);
-            }
-            Ok(lines) => match lines.as_slice() {
-                [] => {}
-                [line] if text::width(line) < ONE_LINE => {
-                    self.show_line(line.clone(), ResultKind::Remark);
-                }
-                _ => {
-                    self.feedback.answers.add_output(title, lines);
-                    self.feedback.output = self.feedback.answers.window();
-                }
-            },
-        }
+        self.tell(match output {
+            Ok(lines) => Notice::Output { title, lines },
+            Err(sentence) => Notice::Failure(sentence),
+        });
     }
 
-    /// Shows a result of one line, together with the others of the same input.
-    fn show_line(&mut self, line: String, kind: ResultKind) {
-        self.feedback.answers.add(line, kind);
-        let (message, severity) = self.feedback.answers.message();
-        self.notify(message, severity);
-        if self.feedback.answers.overflow() {
-            self.feedback.output = self.feedback.answers.window();
-        }
-    }
-
-    /// Updates what several panes derive from the view.
-    pub(crate) fn sync(&mut self) {
-        self.sync_challenge();
-        self.timeline.sync_film();
-        self.derived.held.sync(self.timeline.view());
-        self.derived.watching.sync(self.timeline.view(), self.timeline.switches);
-        self.selection.sync(self.timeline.view());
-        self.sync_clocks();
-        self.sync_subject();
-        self.report_fates();
-        self.derived.neighbourhood.follow(
-            self.timeline.view(),
-            self.selection.instance,
-            self.selection.observer,
-        );
-    }
-}
-
-/// What waits behind a lesson or a demo.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum WayBack {
-    Live,
-    Recording,
-    Lesson,
-}
-
-impl WayBack {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Live => "your live cluster",
-            Self::Recording => "your recording",
-            Self::Lesson => "your lesson",
-        }
+    /// Returns the lesson that the user takes. None while the list is open.
+    pub fn lesson(&self) -> Option<&ActiveLesson> {
+        self.course.lessons.as_ref()?.shown()
     }
 }
 

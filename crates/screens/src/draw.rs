@@ -25,10 +25,12 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Paragraph};
 
 use crate::area::{inner, split};
-use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::offer::Offer;
 use crate::pane::Placement;
+use crate::shell::action::Action;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::theme::Theme;
 
 use crate::text;
@@ -96,9 +98,9 @@ fn held_mark(release: &Offer) -> String {
 /// Returns the way back from a held view. In the past or in a branch, `now` would also leave that place.
 fn release_offer(place: Placement, cx: &Context) -> Offer {
     let mut offer = if cx.showing().is_live() {
-        cx.offer(UiCommand::Now, "now")
+        cx.offer(Action::NOW, "now")
     } else {
-        cx.offer_in_pane(place.focused, UiCommand::Go(Movement::Bottom), "follow")
+        cx.offer_in_pane(place.focused, PaneKey::Go(Movement::Bottom), "follow")
     };
     // A narrow frame has no room for the keys that first leave the prompt.
     if offer.keys.len() > 1 {

@@ -1,6 +1,4 @@
 //! Actions that the screen requests from its environment.
-//!
-//! A branch is a run that the user started from an earlier point of the original run, in a simulator.
 
 use crate::shell::exporting::Export;
 use crate::shell::saving::Save;
@@ -18,26 +16,23 @@ pub enum UiEffect {
     Copy(String),
     /// Save a picture of the screen.
     Save(Save),
-    /// Export the run or a branch to a file.
-    Export(Export),
-    /// Repeat the displayed branch on a new cluster with gRPC.
-    RunLive,
-    /// Copy the displayed branch as one line of text, from which another monitor can open it.
-    CopyToken,
+    /// Write the text of an export to its file.
+    Write(Export, String),
     /// Copy the address of the web page, followed by this text. Only a monitor in a browser requests it.
     CopyLink(String),
-    /// Search for a schedule of messages that reaches a condition, with the search of
-    /// [`Context::prepare_search`](crate::context::Context::prepare_search).
-    Find,
     /// End the live cluster, if there is one, start an empty one with the same options, and pass it to
     /// [`App::open_cluster`](crate::app::App::open_cluster).
     Reset,
-    /// Start a further cluster, and show [`App::demo_beside`](crate::app::App::demo_beside) on it until
-    /// the next input.
+    /// Start a further cluster, and pass it to [`Monitor::open_demo`](crate::monitor::Monitor::open_demo).
     Demo,
+    /// Send a request to that cluster.
+    DemoRequest(ScriptRequest),
+    /// End that cluster.
+    EndDemo,
     /// Store these new wins at once.
     StoreWins(Wins),
-    /// Pass the stored wins and a way to write a file to [`App::hand_in`](crate::app::App::hand_in).
+    /// Pass the stored wins and a way to write a file to
+    /// [`Monitor::hand_in`](crate::monitor::Monitor::hand_in).
     HandIn,
     /// Redraw the whole screen.
     Redraw,

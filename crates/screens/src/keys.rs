@@ -4,11 +4,15 @@
 mod context;
 mod file;
 mod keyboard;
-mod press;
+pub mod names;
+pub(crate) mod press;
 pub(crate) mod table;
 
-use crate::command::UiCommand;
 use crate::keys::table::TableRow;
+use crate::keys::table::{KEY_BAR, bind};
+use crate::shell::action::Action;
+use crate::shell::pane_key::PaneKey;
+use crate::shell::row::Row;
 
 pub use crate::keys::context::KeyContext;
 pub use crate::keys::file::FileError;
@@ -22,8 +26,10 @@ pub struct Binding {
     pub context: KeyContext,
     /// The keys. The monitor names the first one. Can be empty.
     pub keys: Vec<KeyPress>,
-    /// The command.
-    pub command: UiCommand,
+    /// The action.
+    pub action: Action,
+    /// Its name in key files.
+    pub name: &'static str,
     /// One or two words for the key bar. Empty if the key bar does not show the command.
     pub hint: &'static str,
     /// The description for the palette and the help, one sentence.
@@ -33,8 +39,8 @@ pub struct Binding {
 impl Binding {
     /// Returns the first key as text, or an empty string. A colon takes precedence, because the palette
     /// and the documents begin each command with it.
-    fn key(&self) -> String {
-        let colon = self.keys.iter().find(|key| **key == table::char(':'));
+    pub(crate) fn key(&self) -> String {
+        let colon = self.keys.iter().find(|key| **key == press::char(':'));
         colon.or(self.keys.first()).map(ToString::to_string).unwrap_or_default()
     }
 }
@@ -48,16 +54,30 @@ pub struct KeyBindings {
 }
 
 impl KeyBindings {
-    /// Creates the bindings of these tables. Their order is that of the contexts in a key file.
+    /// Creates the bindings of these tables, and those of the commands. The order of the tables is that of the contexts
+    /// in a key file.
     pub(crate) fn new(tables: &[&'static [TableRow]]) -> Self {
-        let bindings = tables.iter().copied().flatten().map(|row| Binding {
-            context: row.context,
-            keys: row.keys.to_vec(),
-            command: row.command,
-            hint: row.hint,
-            about: row.about,
-        });
-        Self::indexed(bindings)
+        let of_command = |row: &'static Row| {
+            let action = row.action().filter(|_action| !row.keys.is_empty())?;
+            Some(bind(KeyContext::Normal, row.keys, action, "", row.description()))
+        };
+        let rows =
+            tables.iter().copied().flatten().cloned().chain(Row::all().filter_map(of_command));
+        let mut all = Self::indexed(rows.map(|TableRow { context, keys, action, hint, about }| {
+            let name = names::of(&action).expect("a test names each default key");
+            let in_bar =
+                KEY_BAR.iter().find(|(own, _)| *own == name && context == KeyContext::Normal);
+            let hint = in_bar.map_or(hint, |(_, words)| words);
+            Binding { context, keys: keys.to_vec(), action, name, hint, about }
+        }));
+        let Self { bindings, by_context } = &mut all;
+        if let Some((_, shared)) = by_context.iter_mut().find(|(own, _)| *own == KeyContext::Normal)
+        {
+            shared.sort_by_key(|index| {
+                KEY_BAR.iter().position(|(name, _)| *name == bindings[*index].name)
+            });
+        }
+        all
     }
 
     fn indexed(bindings: impl IntoIterator<Item = Binding>) -> Self {
@@ -77,13 +97,12 @@ impl KeyBindings {
         self.bindings.push(binding);
     }
 
-    /// Keeps the commands that a web page offers, and the keys that are no shortcuts of a browser.
-    pub(crate) fn for_browser(mut self, offers: impl Fn(UiCommand) -> bool) -> Self {
-        self.bindings.retain(|binding| offers(binding.command));
+    /// Keeps the keys whose actions a web page offers, and that are no shortcuts of a browser.
+    pub(crate) fn for_browser(mut self, offers: impl Fn(&Action) -> bool) -> Self {
         for binding in &mut self.bindings {
-            binding.keys.retain(|key| !key.is_shortcut());
+            binding.keys.retain(|key| !key.is_shortcut() && offers(&binding.action));
         }
-        Self::indexed(self.bindings)
+        self
     }
 
     /// Removes all keys, so that sentences name the commands in their place.
@@ -106,28 +125,27 @@ impl KeyBindings {
     }
 
     /// Returns the command of a key in the first of `contexts` that binds it.
-    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
+    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<Action> {
         contexts.iter().find_map(|context| {
             let bound = self.of(*context).find(|binding| binding.keys.contains(&key));
-            bound.map(|binding| binding.command)
+            bound.map(|binding| binding.action.clone())
         })
     }
 
     /// Returns the first key of a command in a context as text, or an empty string.
-    pub fn key(&self, context: KeyContext, command: UiCommand) -> String {
-        let bound = self.of(context).find(|binding| binding.command == command);
+    pub fn key(&self, context: KeyContext, action: &Action) -> String {
+        let bound = self.of(context).find(|binding| binding.action == *action);
         bound.map(Binding::key).unwrap_or_default()
     }
 
-    /// Returns the description of a command. If the command has several descriptions, that of
-    /// [`KeyContext::Normal`] takes precedence.
-    pub(crate) fn about(&self, command: UiCommand) -> &'static str {
-        if command == UiCommand::Open {
-            return "Open the selection, or deliver the selected message";
+    /// Returns the description of an action. If it has several, that of [`KeyContext::Normal`] takes precedence.
+    fn about(&self, action: &Action) -> Option<&'static str> {
+        if *action == PaneKey::Open.into() {
+            return Some("Open the selection, or deliver the selected message");
         }
-        let bindings = || self.bindings.iter().filter(|binding| binding.command == command);
+        let bindings = || self.bindings.iter().filter(|binding| binding.action == *action);
         let normal = bindings().find(|binding| binding.context == KeyContext::Normal);
-        normal.or_else(|| bindings().next()).map_or("", |binding| binding.about)
+        normal.or_else(|| bindings().next()).map(|binding| binding.about)
     }
 }
 
@@ -136,7 +154,8 @@ mod tests {
     use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 
     use super::*;
-    use crate::keys::table::{BACK_TAB, UP, char, ctrl};
+    use crate::keys::press::{char, ctrl};
+    use crate::keys::table::{BACK_TAB, UP};
     use crate::screens::key_bindings;
 
     #[test]
@@ -174,12 +193,12 @@ mod tests {
     }
 
     #[test]
-    fn every_command_has_a_binding() {
-        let table = key_bindings().bindings;
-        for command in UiCommand::all() {
-            let bound = table.iter().any(|binding| binding.command == command);
-            assert!(bound, "{command:?} has no key");
+    fn the_name_of_each_binding_means_its_action() {
+        for Binding { name, action, .. } in key_bindings().bindings {
+            assert_eq!(names::parse(name), Some((name, action)));
         }
+        let is_bound = |row: &Row| row.keys.is_empty() || row.meaning.is_some();
+        assert!(Row::all().all(is_bound), "a row with keys needs a meaning");
     }
 
     /// The context and the command identify a binding in a key file.
@@ -187,8 +206,7 @@ mod tests {
     fn a_command_has_at_most_one_binding_in_a_context() {
         let table = key_bindings().bindings;
         for (index, row) in table.iter().enumerate() {
-            let same =
-                |other: &Binding| (other.context, other.command) == (row.context, row.command);
+            let same = |other: &Binding| (other.context, other.name) == (row.context, row.name);
             assert!(!table[..index].iter().any(same), "{row:?}");
         }
     }

@@ -39,7 +39,6 @@
 
 // What the user can say: a `command` has `keys`, and `shell` has every line of the prompt, with its arguments, help and
 // completion. An `offer` is a hint that a key or a click can follow.
-pub mod command;
 pub mod keys;
 pub mod offer;
 mod shell;
@@ -77,6 +76,7 @@ mod prompt;
 pub mod app;
 mod events;
 pub mod ids;
+pub mod monitor;
 pub mod picture;
 pub mod render;
 pub mod screens;
@@ -89,14 +89,16 @@ pub mod prose;
 
 pub use self::app::App;
 pub use self::context::failed_test::FailedTest;
-pub use self::context::{Context, MonitorSettings};
+pub use self::context::task::{Task, TaskResult, Ticket};
+pub use self::context::{Context, Hosting, MonitorSettings, RunKind};
 pub use self::effect::UiEffect;
+pub use self::monitor::Monitor;
 pub use self::plain::PlainMonitor;
+pub use self::prompt::Prompt;
 pub use self::render::render;
 pub use self::screen_event::ScreenEvent;
 pub use self::screens::key_bindings;
-pub use self::shell::{
-    completion, exporting, front_end::FrontEnd, glossary, row::Row, saving, timeline_command,
-};
+pub use self::shell::{action, pane_key};
+pub use self::shell::{completion, exporting, front_end::FrontEnd, glossary, row::Row, saving};
 pub use self::theme::Theme;
 pub use self::wins::Wins;

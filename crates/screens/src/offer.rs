@@ -3,8 +3,8 @@
 
 use ratatui::layout::Rect;
 
-use crate::command::UiCommand;
 use crate::keys::KeyPress;
+use crate::shell::action::Action;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
@@ -28,15 +28,13 @@ pub struct Offer {
 #[non_exhaustive]
 pub enum OfferAction {
     /// Execute a command.
-    Execute(UiCommand),
+    Execute(Action),
     /// Focus the pane that shows the offer, and execute a command.
-    ExecuteInPane(UiCommand),
+    ExecuteInPane(Action),
     /// Execute these lines, as if the user had typed them.
     Type(Vec<String>),
     /// Choose the entry of the palette with this index.
     Choose(usize),
-    /// Forget the answers in the lesson, and go to its first step.
-    RestartLesson,
 }
 
 impl Offer {
@@ -54,12 +52,17 @@ impl Offer {
         Self::typed(line, [line.to_owned()])
     }
 
-    /// Returns the command, if the offer executes one.
-    pub fn command(&self) -> Option<UiCommand> {
-        match self.action {
-            OfferAction::Execute(command) | OfferAction::ExecuteInPane(command) => Some(command),
+    /// Returns the action, if the offer performs one.
+    pub fn command(&self) -> Option<&Action> {
+        match &self.action {
+            OfferAction::Execute(action) | OfferAction::ExecuteInPane(action) => Some(action),
             _ => None,
         }
+    }
+
+    /// Whether the offer performs this action.
+    pub fn is(&self, action: impl Into<Action>) -> bool {
+        self.command() == Some(&action.into())
     }
 
     /// Returns the names of the keys.

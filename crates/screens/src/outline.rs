@@ -5,15 +5,18 @@
 //! [`Outline`], which comes from the functions that draw it in a terminal.
 
 use crate::app::{App, Mode};
-use crate::command::UiCommand;
 use crate::context::showing::Showing;
 use crate::draw::{things, welcome};
 use crate::ids::Screen;
 use crate::offer::Offer;
 use crate::overlay::{NO_MATCH, Overlay};
+use crate::panes::lesson;
 use crate::prose::{Block, BlockKind, ControlState, Piece};
 use crate::render::player::Control;
 use crate::render::{actions, bottom, header, hints, narration, prompt_row};
+use crate::shell::action::Action;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::EditKey;
 
 /// Everything on the screen except the cells.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,10 +80,10 @@ pub struct Field {
 impl Outline {
     /// Returns the outline of an app that was just drawn, and the offers in its panes.
     pub fn of(app: &App) -> (Self, Vec<Offer>) {
-        let cx = &app.context;
+        let cx = &app.monitor.context;
         let is_lesson = app.screens.shown == Screen::Lesson;
-        let has_panes = !is_lesson || app.screens.panes.lesson.listed().is_none();
-        let lesson = if is_lesson { app.screens.panes.lesson.blocks(cx) } else { Vec::new() };
+        let has_panes = !is_lesson || app.monitor.context.course.listed().is_none();
+        let lesson = if is_lesson { lesson::blocks(cx) } else { Vec::new() };
         let window = app.overlay.iter().flat_map(|overlay| overlay.blocks(cx)).collect();
         let is_stage = cx.settings.presenting && app.screens.shown == Screen::Overview;
         let has_tabs = has_panes && !is_stage;
@@ -112,20 +115,20 @@ impl Outline {
 
 /// The controls keep their places in every state, so that a finger can aim at them.
 fn playback(app: &App) -> Block {
-    let mut why = app.context.offer(UiCommand::Why, "why");
+    let mut why = app.monitor.context.offer(ScreenAction::Why, "why");
     // Its key would end the demo.
-    why.keys.retain(|_| !app.context.is_in_demo());
+    why.keys.retain(|_| !app.monitor.context.is_in_demo());
     let offers = Control::ALL.into_iter().map(|control| control.offer(app)).chain([why]);
     let button = |mut offer: Offer| {
         offer.label[..1].make_ascii_uppercase();
-        let is_ready = offer.command().is_some_and(|command| app.can_execute(command));
+        let is_ready = offer.command().is_some_and(|command| app.allows(command));
         Piece::Control(offer, if is_ready { ControlState::Ready } else { ControlState::Disabled })
     };
     Block::new(BlockKind::Offers, offers.map(button))
 }
 
 fn narration_of(app: &App) -> Vec<Block> {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     // The demo has a sentence of its own, and nobody can read two texts at once.
     if cx.is_in_demo() && !cx.is_stepping() {
         return Vec::new();
@@ -146,23 +149,24 @@ fn message(app: &App) -> Option<Block> {
     let selected = palette.entry(palette.place.selected);
     let words =
         selected.map_or(NO_MATCH.to_owned(), |entry| format!("{}: {}", entry.command, entry.about));
-    Some(Block::paragraph(words, app.context.theme().dim()))
+    Some(Block::paragraph(words, app.monitor.context.theme().dim()))
 }
 
 fn selection(app: &App) -> Option<Block> {
     let (name, offers) = actions::of_selection(app)?;
-    let name = Piece::Text(format!("{name}: "), app.context.theme().strong());
+    let name = Piece::Text(format!("{name}: "), app.monitor.context.theme().strong());
     let is_shown = !offers.is_empty()
-        && !app.context.is_in_demo()
-        && !app.screens.shows_challenge(&app.context);
+        && !app.monitor.context.is_in_demo()
+        && !app.screens.shows_challenge(&app.monitor.context);
     let pieces = [name].into_iter().chain(offers.into_iter().map(Piece::ready));
     is_shown.then(|| Block::new(BlockKind::Offers, pieces))
 }
 
 /// Returns the completions of a begun word, or else the hints that no other region has.
 fn key_bar(app: &App, made: &[&Offer], has_panes: bool) -> Option<Block> {
-    use UiCommand::{Back, Complete, Enter, FocusNext, HistoryBack, OpenPalette, OpenPrompt};
-    let cx = &app.context;
+    use EditKey::{Back, Complete, Enter, HistoryBack};
+    use ScreenAction::{FocusNext, OpenPalette, OpenPrompt};
+    let cx = &app.monitor.context;
     if cx.is_in_demo() || app.focused_window().is_some() {
         return None;
     }
@@ -176,12 +180,12 @@ fn key_bar(app: &App, made: &[&Offer], has_panes: bool) -> Option<Block> {
         ));
     }
     let is_needed = |hint: &Offer| match hint.command() {
-        Some(OpenPalette) => true,
+        Some(Action::Screen(OpenPalette)) => true,
         // The page has a text field.
-        Some(OpenPrompt | Complete | HistoryBack | Enter) => false,
-        Some(Back) => matches!(app.mode, Mode::Filter(_)),
+        Some(Action::Screen(OpenPrompt) | Action::Edit(Complete | HistoryBack | Enter)) => false,
+        Some(Action::Edit(Back)) => matches!(app.mode, Mode::Filter(_)),
         // A lesson has its own offers, and others would only distract.
-        Some(command) if app.screens.shown == Screen::Lesson => command == FocusNext && has_panes,
+        Some(_) if app.screens.shown == Screen::Lesson => hint.is(FocusNext) && has_panes,
         Some(command) => made.iter().all(|other| other.command() != Some(command)),
         None => made.iter().all(|other| other.action != hint.action),
     };
@@ -191,7 +195,7 @@ fn key_bar(app: &App, made: &[&Offer], has_panes: bool) -> Option<Block> {
     // The offers of a selection share the row.
     hints.truncate(if selection(app).is_some() { HINTS_MAX / 2 } else { HINTS_MAX });
     // Outside of the panes, Tab belongs to the browser.
-    for hint in hints.iter_mut().filter(|hint| hint.command() == Some(FocusNext)) {
+    for hint in hints.iter_mut().filter(|hint| hint.is(FocusNext)) {
         *hint = Offer::new("next pane", Vec::new(), hint.action.clone());
     }
     Some(Block::offers(hints))
@@ -201,11 +205,11 @@ fn field(app: &App) -> Field {
     let label = match (&app.overlay, app.mode) {
         (Some(Overlay::Palette(_)), _) => "Search commands".to_owned(),
         (None, Mode::Filter(_)) => "Filter".to_owned(),
-        _ => format!("Command at {}", app.context.selection.target),
+        _ => format!("Command at {}", app.monitor.context.selection.target),
     };
     let placeholder = match app.focused_window() {
         Some(_) => String::new(),
-        None if app.context.is_in_demo() => format!("type {} to take over", welcome::WRITE),
+        None if app.monitor.context.is_in_demo() => format!("type {} to take over", welcome::WRITE),
         None => prompt_row::echo(app).unwrap_or_else(|| prompt_row::suggestion(app)),
     };
     let line = app.edited_line().unwrap_or(&app.prompt);

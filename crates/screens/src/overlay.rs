@@ -9,7 +9,6 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 
 use crate::area::{above_prompt, inner, take_top, window};
-use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::draw::{answer, draw_lines, offers, row_of};
 use crate::glyphs;
@@ -18,6 +17,9 @@ use crate::offer::{Offer, OfferAction};
 use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{MARK, Palette};
 use crate::prose::{self, BlockKind, Piece, UNWRAPPED};
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, whole};
 use epaxos_core::explain::answer::Answer;
@@ -144,7 +146,7 @@ impl Overlay {
                 )
             }
         };
-        own.push(cx.offer(UiCommand::Back, "close"));
+        own.push(cx.offer(EditKey::Back, "close"));
         let top = [prose::Block::text(BlockKind::Title, title), prose::Block::offers(own)];
         top.into_iter().chain(content).collect()
     }
@@ -175,7 +177,7 @@ fn framed(
 ) -> Rect {
     frame.render_widget(Clear, area);
     cx.surface.offers.cover(area);
-    own.push(cx.offer(UiCommand::Back, "close"));
+    own.push(cx.offer(EditKey::Back, "close"));
     let remark = format!("{remark}  {}", offers::joined(&own));
     let remark = remark.trim_start();
     let title = text::cut(title, usize::from(area.width).saturating_sub(8));
@@ -191,7 +193,7 @@ fn framed(
 fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette) {
     let theme = cx.theme();
     let own =
-        vec![cx.offer(UiCommand::Go(Movement::Down), "select"), cx.offer(UiCommand::Enter, "run")];
+        vec![cx.offer(PaneKey::Go(Movement::Down), "select"), cx.offer(EditKey::Enter, "run")];
     let mut rows = framed(frame, area, cx, [PALETTE_TITLE, "type to filter"], own);
     let mut typed = take_top(&mut rows, 1);
     draw_lines(
@@ -239,7 +241,8 @@ fn palette_blocks(cx: &Context, palette: &Palette) -> Vec<prose::Block> {
     for (index, entry) in (0..).map_while(|index| palette.entry(index)).enumerate() {
         let heading = palette.heading(index);
         blocks.extend(heading.map(|heading| prose::Block::text(BlockKind::Heading, heading)));
-        let offer = Offer::new(entry.title(), Vec::new(), OfferAction::Choose(index));
+        let label = if entry.command.is_empty() { entry.keys.clone() } else { entry.title() };
+        let offer = Offer::new(label, Vec::new(), OfferAction::Choose(index));
         let pieces = [
             Piece::selectable(offer, index == palette.place.selected),
             Piece::Text(entry.description(), cx.theme().text()),
@@ -272,7 +275,7 @@ fn render_why(frame: &mut Frame, area: Rect, cx: &Context) {
 }
 
 fn offers_of_answer(cx: &Context, answer: Option<&Answer>) -> Vec<Offer> {
-    let mut own = vec![cx.offer(UiCommand::Go(Movement::Down), "next clause")];
+    let mut own = vec![cx.offer(PaneKey::Go(Movement::Down), "next clause")];
     own.extend(answer::offers(cx, answer, |command, label| cx.offer(command, label)));
     // A begun line has the keys, and the way past it would close the window.
     for offer in own.iter_mut().filter(|offer| offer.keys.len() > 1) {
@@ -289,7 +292,7 @@ fn render_output(frame: &mut Frame, area: Rect, cx: &Context, output: &CommandOu
     let is_whole = shown.len() <= height;
     let remark =
         if is_whole { String::new() } else { format!("{}-{last} of {}", offset + 1, shown.len()) };
-    let more = (last < shown.len()).then(|| cx.offer(UiCommand::Go(Movement::PageDown), "more"));
+    let more = (last < shown.len()).then(|| cx.offer(PaneKey::Go(Movement::PageDown), "more"));
     let rows = framed(frame, area, cx, [&output.title, &remark], Vec::from_iter(more));
     let seen = shown.iter().skip(offset).take(height);
     draw_lines(frame, rows, seen.map(|line| Line::raw(line.clone())).collect());

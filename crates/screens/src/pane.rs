@@ -5,12 +5,12 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
 use crate::area::{SizeClass, inner, take_top};
-use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity, Ticked};
 use crate::keys::KeyContext;
 use crate::offer::Thing;
 use crate::prompt::Prompt;
+use crate::shell::pane_key::PaneKey;
 use epaxos_core::observe::query::Query;
 
 /// One part of the screen that can have the focus.
@@ -30,12 +30,12 @@ pub trait Pane {
     fn sync(&mut self, _place: Placement, _cx: &mut Context) {}
 
     /// Executes a command, if it is one of this pane.
-    fn handle(&mut self, _command: UiCommand, _place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, _command: PaneKey, _place: Placement, _cx: &mut Context) -> Handled {
         Handled::Ignored
     }
 
     /// Whether a command of this pane has an effect now. None for all other commands.
-    fn can_handle(&self, _command: UiCommand, _cx: &Context) -> Option<bool> {
+    fn can_handle(&self, _command: PaneKey, _cx: &Context) -> Option<bool> {
         None
     }
 

@@ -22,8 +22,9 @@ pub fn of(app: &App) -> Buffer {
 /// Like [`of`], but leaves the links, the messages and the edges out of the cells. Returns them as a list of
 /// shapes for SVG, each with its CSS.
 pub fn with_shapes(app: &App) -> (Buffer, impl serde::Serialize + use<>) {
-    let (cells, shapes) = app.context.surface.shapes.collect(|| to_buffer(app));
-    let styled = shapes.into_iter().map(|shape| (css(shape.style, app.context.theme()), shape));
+    let (cells, shapes) = app.monitor.context.surface.shapes.collect(|| to_buffer(app));
+    let styled =
+        shapes.into_iter().map(|shape| (css(shape.style, app.monitor.context.theme()), shape));
     (cells, styled.collect::<Vec<_>>())
 }
 

@@ -1,41 +1,43 @@
-//! The monitor as lines of text, for screen readers and pipes. It executes each line as the prompt does,
-//! and tells what has changed.
+//! The monitor as lines of text, for screen readers and pipes. It performs each line as the prompt does,
+//! and prints the notices and the steps.
 
 mod course;
 mod turn;
 mod views;
-mod work;
 
 use std::collections::BTreeMap;
 use std::mem;
 use std::time::Duration;
 
-use crate::app::App;
-use crate::command::UiCommand;
-use crate::context::observed::Origin;
+use crate::context::RunKind;
+use crate::context::notice::AnswerNotice;
+use crate::context::notice::Notice;
 use crate::context::{Context, LessonProgress, Severity};
 use crate::effect::UiEffect;
-use crate::overlay::Overlay;
-use crate::plain::course::{Course, steps};
+use crate::monitor::Monitor;
+use crate::plain::course::{Told, steps};
 use crate::plain::turn::{Turn, Wait, describe_open};
-use crate::plain::work::Work;
 use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::Line;
 use crate::wins::Wins;
+use epaxos_core::control::free_run::FREE_RUN_MAX;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::command::ScriptCommand;
-use epaxos_core::timeline::branch_format::token;
 
 /// A monitor without a screen. Its front end passes lines and reports, and then takes the lines to print and
 /// the requests to the cluster.
 pub struct PlainMonitor {
-    app: App,
-    course: Course,
+    monitor: Monitor,
+    /// What the user has been told about the course.
+    course: Told,
     turn: Turn,
-    work: Work,
+    /// How long the live cluster has run until its goal.
+    waited_for_goal: Duration,
+    /// The answers of the live cluster in this turn.
+    answers: Vec<AnswerNotice>,
     stage: Stage,
     said: Vec<String>,
     /// The errors and warnings of a pipe, the tips, and the remarks of `hand in`.
@@ -61,64 +63,49 @@ enum Stage {
 }
 
 impl PlainMonitor {
-    /// Begins with the cluster, the lesson or the challenge of an app. A recording is told at once.
-    pub fn new(app: App) -> Self {
-        Self::of(app, FrontEnd::Plain)
-    }
-
-    /// Like [`Self::new`], for lines that were written in advance. Each waits for the result of the last one,
-    /// and errors are [kept apart](Self::take_complaints).
-    pub fn for_pipe(app: App) -> Self {
-        Self::of(app, FrontEnd::Pipe)
-    }
-
-    fn of(mut app: App, front_end: FrontEnd) -> Self {
-        if let Some(side) = &mut app.hidden {
-            side.context.settings.front_end = front_end;
-        }
-        app.context.settings.front_end = front_end;
-        let cx = &mut app.context;
-        cx.settings.reduces_motion = true;
+    /// Begins with the cluster, the lesson or the challenge of a monitor. A recording is told at once.
+    ///
+    /// For [`FrontEnd::Pipe`], each line waits for the result of the last one, and errors are
+    /// [kept apart](Self::take_complaints).
+    pub fn new(mut monitor: Monitor) -> Self {
+        let cx = &mut monitor.context;
         cx.settings.keys.unbind_all();
-        // The others name keys.
-        cx.feedback.message.take_if(|(_, severity)| *severity != Severity::Bad);
-        let is_recording = !cx.timeline.is_live() && !cx.settings.has_lessons;
-        let mut monitor = Self {
-            course: Course::default(),
+        // A greeting names keys.
+        cx.feedback.clear_message();
+        let mut plain = Self {
+            course: Told::default(),
             turn: Turn::default(),
-            work: Work::default(),
+            waited_for_goal: Duration::ZERO,
+            answers: Vec::new(),
             stage: Stage::Reading,
-            said: if is_recording { steps(cx.view(), 0) } else { Vec::new() },
+            said: if cx.kind == RunKind::Recording { steps(cx.view(), 0) } else { Vec::new() },
             complaints: Vec::new(),
             errors: 0,
             line: 0,
             effects: Vec::new(),
             untouched_progress: Some(cx.settings.lessons.clone()),
-            is_for_lesson: app.screens.lesson().is_some(),
-            told_wins: app.wins().clone(),
-            app,
+            is_for_lesson: cx.lesson().is_some(),
+            told_wins: monitor.wins().clone(),
+            monitor,
         };
-        monitor.tell_feedback();
-        monitor.complaints.extend(monitor.app.tips.drain(..).map(|tip| format!("Note: {tip}")));
-        monitor.said.extend(monitor.course.news(&mut monitor.app));
-        monitor
+        plain.settle();
+        plain.complaints.extend(plain.monitor.tips.drain(..).map(|tip| format!("Note: {tip}")));
+        plain.said.extend(plain.course.news(&mut plain.monitor.context));
+        plain
     }
 
     /// Executes a line of the user. `None` is the end of the input, after which a lesson is told to its end.
     pub fn enter(&mut self, text: Option<&str>) {
         let Some(text) = text else { return self.end_input() };
         self.line += 1;
-        self.app.settle();
-        self.tell_feedback();
-        if !self.is_pipe() {
-            self.app.prompt.remember(text);
-        }
-        let line = self.app.parse(text);
+        self.settle();
+        let line = self.monitor.parse(text);
         let result = line.and_then(|line| line.map_or(Ok(()), |line| self.execute(line)));
-        self.app.context.notify_error(result);
-        self.app.settle();
-        self.tell_feedback();
-        self.said.extend(self.course.news(&mut self.app));
+        self.monitor.context.notify_error(result);
+        self.settle();
+        if self.stage == Stage::Reading {
+            self.said.extend(self.course.news(&mut self.monitor.context));
+        }
     }
 
     /// Counts a line that the front end cannot read, and reports the reason.
@@ -142,10 +129,17 @@ impl PlainMonitor {
 
     /// Lets time pass, so that no line waits for ever, and the metrics count idle time too.
     pub fn pass_time(&mut self, time: Duration) {
-        let hidden = self.app.hidden.iter_mut().map(|side| &mut side.context);
-        hidden.chain([&mut self.app.context]).for_each(|cx| cx.extend_charts(time));
-        self.work.pass_time(&mut self.app, time);
-        self.tell_feedback();
+        self.monitor.runs_mut().for_each(|cx| cx.extend_charts(time));
+        let cx = &mut self.monitor.context;
+        cx.check_until_idle();
+        // Nobody can cancel a run that will not reach its goal. It has as much time as in a branch.
+        self.waited_for_goal =
+            if cx.jobs.until().is_some() { self.waited_for_goal + time } else { Duration::ZERO };
+        if self.waited_for_goal >= FREE_RUN_MAX {
+            self.waited_for_goal = Duration::ZERO;
+            cx.give_up_goal(FREE_RUN_MAX);
+        }
+        self.print_notices();
         if !self.is_busy()
             && self.turn.pass(time)
             && let Some(open) = self.open_proposals()
@@ -155,22 +149,17 @@ impl PlainMonitor {
         self.check_turn();
     }
 
-    /// Whether the monitor needs calls of [`Self::continue_search`].
-    pub fn is_searching(&self) -> bool {
-        self.work.is_searching()
+    /// Whether the monitor needs calls of [`Self::continue_job`].
+    pub fn has_job(&self) -> bool {
+        self.monitor.context.has_job()
     }
 
-    /// Does a slice of the search of `find`.
-    pub fn continue_search(&mut self) {
-        self.work.continue_search(&mut self.app);
-        self.finish_jobs();
-        self.tell_feedback();
+    /// Does a slice of a search, or an export.
+    pub fn continue_job(&mut self) {
+        self.monitor.continue_job();
+        self.finish_replays();
+        self.print_notices();
         self.check_turn();
-    }
-
-    /// Returns the app, from which the front end takes what an effect needs.
-    pub fn app(&self) -> &App {
-        &self.app
     }
 
     /// Tells the result of an effect, such as an export.
@@ -181,10 +170,9 @@ impl PlainMonitor {
         }
     }
 
-    /// Returns the new effects: requests to the cluster, and work with files or on another cluster.
+    /// Returns the new effects: requests to the cluster, and work with files.
     pub fn take_effects(&mut self) -> Vec<UiEffect> {
-        let wins = self.app.store_new_wins();
-        wins.into_iter().chain(mem::take(&mut self.effects)).collect()
+        mem::take(&mut self.effects)
     }
 
     /// Returns the new lines to print.
@@ -199,8 +187,8 @@ impl PlainMonitor {
 
     /// Whether the last line is still being executed.
     fn is_busy(&self) -> bool {
-        let cx = &self.app.context;
-        !cx.timeline.is_idle() || cx.awaits_goal() || self.is_searching()
+        let cx = &self.monitor.context;
+        !cx.timeline.is_idle() || !cx.jobs.is_empty()
     }
 
     /// Whether the effects of the last line are told, as far as the next line or the end must wait for them.
@@ -210,18 +198,18 @@ impl PlainMonitor {
 
     /// Whether the monitor takes no more lines.
     pub fn has_ended(&self) -> bool {
-        let lesson = self.app.screens.panes.lesson.shown_lesson();
+        let lesson = self.monitor.context.lesson();
         self.stage != Stage::Reading
             || self.is_for_lesson && lesson.is_some_and(|active| active.step().is_none())
     }
 
-    /// Returns the app, and the number of errors.
-    pub fn finish(self) -> (App, usize) {
-        (self.app, self.errors)
+    /// Returns the model, and the number of errors.
+    pub fn finish(self) -> (Monitor, usize) {
+        (self.monitor, self.errors)
     }
 
     fn is_pipe(&self) -> bool {
-        self.app.context.front_end() == FrontEnd::Pipe
+        self.monitor.context.front_end() == FrontEnd::Pipe
     }
 
     fn fail(&mut self, error: &str) {
@@ -244,10 +232,10 @@ impl PlainMonitor {
     }
 
     fn tell_report(&mut self, report: Report) {
-        if let Some(cluster) = self.app.hidden.as_mut().filter(|side| side.is_home()) {
-            return cluster.on_reports(vec![report]);
+        if self.monitor.context.kind.is_course() {
+            return self.monitor.on_reports(vec![report]);
         }
-        let cx = &mut self.app.context;
+        let cx = &mut self.monitor.context;
         let first = cx.view().log.len();
         let was_paused = cx.view().conditions.paused;
         if let Report::Event(event) = &report
@@ -260,7 +248,7 @@ impl PlainMonitor {
         if cx.view().conditions.paused != was_paused {
             self.said.push(if was_paused { "Running." } else { "Paused." }.to_owned());
         }
-        self.tell_feedback();
+        self.print_notices();
     }
 
     fn wait(&self) -> Wait {
@@ -277,7 +265,8 @@ impl PlainMonitor {
             return;
         }
         let wait = self.wait();
-        self.turn.check(self.app.home_mut().timeline.live_or_shown(), wait);
+        let home = self.monitor.home().unwrap_or(&self.monitor.context);
+        self.turn.check(home.timeline.live_or_shown(), wait);
         if self.turn.is_over() {
             self.tell_answers();
             if let Stage::Ending(_) = self.stage {
@@ -287,30 +276,30 @@ impl PlainMonitor {
     }
 
     fn tell_answers(&mut self) {
-        for answer in mem::take(&mut self.app.home_mut().feedback.answers.untold) {
-            if let Ok(outcome) = &answer.result {
-                self.said.push(format!("{} = {outcome}", answer.proposal.operation));
-            } else {
-                self.app.home_mut().show_answer(&answer, Origin::Live);
-                self.tell_feedback();
-            }
+        for answer in mem::take(&mut self.answers) {
+            self.print_answer(answer);
         }
+    }
+
+    fn print_answer(&mut self, AnswerNotice { name, result, remark, .. }: AnswerNotice) {
+        self.tell(result.map(|outcome| format!("{name} = {outcome}{remark}")));
     }
 
     /// Describes the proposals without an answer.
     fn open_proposals(&self) -> Option<String> {
-        describe_open(self.app.home()?.timeline.live.as_ref()?)
+        describe_open(self.monitor.home()?.timeline.live.as_ref()?)
     }
 
     fn end_input(&mut self) {
-        self.said.extend(self.course.rest_of_lesson(&mut self.app));
+        self.said.extend(self.course.rest_of_lesson(&mut self.monitor.context));
         // Printing a lesson must not replace the score of someone who has taken it.
-        if let Some(active) = self.app.screens.panes.lesson.shown_lesson()
+        if let Some(active) = self.monitor.context.lesson()
             && let Some(before) = &mut self.untouched_progress
         {
-            let lessons = &mut self.app.context.settings.lessons;
-            lessons.remove(&active.lesson.title);
-            lessons.extend(before.remove_entry(&active.lesson.title));
+            let title = active.lesson.title.clone();
+            let lessons = &mut self.monitor.context.settings.lessons;
+            lessons.remove(&title);
+            lessons.extend(before.remove_entry(&title));
         }
         self.quit(Wait::Result);
     }
@@ -330,32 +319,27 @@ impl PlainMonitor {
         if let Some(open) = self.open_proposals() {
             let sentence = format!("no answer to {open}");
             let is_paused = |cx: &Context| cx.timeline.live_or_shown().view.conditions.paused;
-            if self.is_pipe() && !self.app.home().is_some_and(is_paused) {
+            if self.is_pipe() && !self.monitor.home().is_some_and(is_paused) {
                 self.fail(&sentence);
             } else {
                 self.warn(&sentence);
             }
         }
-        if *self.app.wins() != self.told_wins {
+        if *self.monitor.wins() != self.told_wins {
             self.said.push("To hand in your wins, send this text to your teacher:".to_owned());
-            self.said.push(self.app.wins().to_string());
+            self.said.push(self.monitor.wins().to_string());
         }
     }
 
-    fn needs_screen(&self) -> String {
-        let place = if self.is_pipe() { "in a terminal" } else { "without --plain" };
-        format!("this command needs the screen; start the program {place}")
-    }
-
-    /// Like [`App::hand_in`]. The output may go to the teacher, so all words for the student are kept apart.
+    /// Like [`Monitor::hand_in`]. The output may go to the teacher, so all words for the student are kept apart.
     pub fn hand_in(
         &mut self,
         stored: Result<Wins, String>,
         write_file: impl FnOnce(&str) -> Result<String, String>,
     ) {
-        match self.app.write_wins(stored, write_file) {
+        match self.monitor.write_wins(stored, write_file) {
             Ok(remarks) => {
-                self.told_wins = self.app.wins().clone();
+                self.told_wins = self.monitor.wins().clone();
                 self.said.extend(self.told_wins.to_string().lines().map(str::to_owned));
                 self.complaints.extend(remarks);
             }
@@ -367,98 +351,72 @@ impl PlainMonitor {
     }
 
     fn execute(&mut self, line: Line) -> Result<(), String> {
-        if let Action::Key(UiCommand::Show(_)) | Action::Enlarge(_) = line.action {
-            let refusal =
-                || format!("{}, or use logs, graph, trace or metrics", self.needs_screen());
-            let lines = views::as_text(&line.action, &self.app.context).ok_or_else(refusal)?;
-            self.said.extend(lines);
+        let cx = &self.monitor.context;
+        if let Some(view) = views::as_text(&line.action, cx) {
+            self.said.extend(view);
             return Ok(());
         }
-        let cx = &mut self.app.context;
-        if !cx.front_end().offers(line.row) {
-            return Err(self.needs_screen());
-        }
+        self.monitor.check_line(&line, cx.front_end().performs(&line.action))?;
         let first = cx.view().log.len();
-        let takes_steps = line.script().is_some()
-            || matches!(line.action, Action::Until(_))
-            || line.key().is_some_and(UiCommand::changes_cluster)
-            || matches!(line.action, Action::NextOr(_)) && !cx.settings.has_lessons;
-        match (line.script().cloned(), line.key(), &line.action) {
-            // A screen has a window for the answer, and a row for the changes. The cluster prints both.
-            (Some(watch @ ScriptCommand::Watch(_)), ..) if cx.showing().is_live() => {
-                cx.request_live(watch);
-            }
-            (Some(command), ..) => cx.submit(command),
-            (_, Some(UiCommand::Quit), _) => self.quit(self.wait()),
-            (.., Action::HandIn) => self.effects.push(UiEffect::HandIn),
-            // Without arguments, these act on the selection of a screen, or begin a line at its prompt.
-            (_, Some(command), _)
-                if line.row.is_script()
-                    || matches!(command, UiCommand::WhatIf | UiCommand::Export) =>
-            {
-                return Line::read(line.row, "").map(drop);
-            }
-            (_, Some(UiCommand::Answer(_)), _) => {
-                self.app.execute_line(line)?;
-                self.untouched_progress = None;
-                // The lesson has the verdict.
-                self.app.context.feedback.message = None;
-            }
-            _ => self.app.execute_line(line)?,
+        let takes_steps = line.action.script().is_some()
+            || line.action.changes_cluster()
+            || matches!(line.action, Action::Course(CourseAction::NextOr(_)))
+                && !cx.kind.is_course();
+        let is_answer = matches!(line.action, Action::Course(CourseAction::Answer(_)));
+        self.monitor.perform(line.action)?;
+        self.finish_replays();
+        let cx = &mut self.monitor.context;
+        if is_answer {
+            self.untouched_progress = None;
+            // The lesson has the verdict.
+            cx.feedback.clear_message();
         }
-        self.finish_jobs();
-        if takes_steps {
-            self.said.extend(steps(self.app.context.view(), first));
+        if takes_steps && cx.view().log.len() > first {
+            self.said.extend(steps(cx.view(), first));
+            cx.feedback.unprinted.retain(|notice| !matches!(notice, Notice::Position(_)));
         }
         Ok(())
     }
 
-    fn finish_jobs(&mut self) {
-        while self.app.context.has_job() {
-            self.app.context.continue_job();
+    /// Completes the jobs whose steps belong to the present line.
+    fn finish_replays(&mut self) {
+        while self.monitor.context.is_replaying() {
+            self.monitor.continue_job();
         }
     }
 
-    /// Tells the message and the window of the app, and performs its effects.
-    fn tell_feedback(&mut self) {
-        let cx = &mut self.app.context;
-        cx.feedback.answers.begin();
-        let is_breakpoint =
-            |text: &str| cx.timeline.stopped.as_ref().is_some_and(|hit| hit.to_string() == text);
-        match cx.feedback.message.take() {
-            Some((error, Severity::Bad)) if !is_breakpoint(&error) => self.fail(&error),
-            Some((message, _)) if self.said.last().is_none_or(|step| !step.ends_with(&message)) => {
-                self.said.push(message);
+    /// Updates what the model derives from the last change, and prints what it has to tell.
+    fn settle(&mut self) {
+        self.monitor.context.sync();
+        self.print_notices();
+    }
+
+    /// Prints the notices of the displayed run, and passes the effects on.
+    fn print_notices(&mut self) {
+        let feedback = &mut self.monitor.context.feedback;
+        // These are for a screen.
+        feedback.navigation.clear();
+        feedback.submitted.clear();
+        for notice in mem::take(&mut feedback.unprinted) {
+            match notice {
+                Notice::Failure(error) | Notice::Message(error, Severity::Bad) => self.fail(&error),
+                Notice::Message(text, _) | Notice::Position(text) | Notice::Breakpoint(text) => {
+                    self.said.push(text)
+                }
+                Notice::Output { lines, .. } | Notice::Window { lines, .. } => {
+                    self.said.extend(lines)
+                }
+                Notice::Answer(answer) if answer.is_live() => self.answers.push(answer),
+                Notice::Answer(answer) => self.print_answer(answer),
             }
-            _ => {}
         }
-        if let Some(Overlay::Output(output)) = self.app.overlay.take() {
-            self.said.extend(output.lines);
-        }
-        let cx = &mut self.app.context;
-        self.said.extend(cx.feedback.output.take().into_iter().flat_map(|(_, lines)| lines));
-        for effect in mem::take(&mut cx.feedback.effects) {
-            match effect {
-                UiEffect::Request(request) => {
-                    self.turn.begin(&request.order);
-                    self.effects.push(UiEffect::Request(request));
-                }
-                UiEffect::CopyToken => {
-                    let timeline = &self.app.context.timeline;
-                    match token(&timeline.run_tree, timeline.position().0) {
-                        Ok(token) => self.said.push(token),
-                        Err(error) => self.fail(&error),
-                    }
-                }
-                UiEffect::Find => {
-                    if let Err(error) = self.work.begin_search(&mut self.app) {
-                        self.fail(&error);
-                    }
-                }
-                UiEffect::Export(_) | UiEffect::RunLive => self.effects.push(effect),
-                // The commands for all others need the screen.
+        for effect in self.monitor.take_effects() {
+            match &effect {
+                UiEffect::Request(request) => self.turn.begin(&request.order),
+                UiEffect::Quit => self.quit(self.wait()),
                 _ => {}
             }
+            self.effects.push(effect);
         }
     }
 }

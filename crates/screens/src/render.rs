@@ -26,7 +26,7 @@ use epaxos_core::observe::count::counted;
 /// Draws the whole screen.
 pub fn render(frame: &mut Frame, app: &App) {
     let area = frame.area();
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     // A front end may have changed the message since the last event.
     let layout = app.screens.layout_with_message(area, app.sentence_rows(area), cx);
     cx.surface.offers.take();
@@ -53,7 +53,7 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
     prompt_row::render(frame, layout.prompt, app);
     // Only the player and the key bar work beside a window that has the focus.
     if app.focused_window().is_some() {
-        app.context.surface.offers.take();
+        app.monitor.context.surface.offers.take();
     }
     player::render_controls(frame, layout.timeline, app);
     if !layout.hints.is_empty() {
@@ -62,13 +62,13 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
         hints::render_hints(frame, layout.prompt, app);
     }
     if let Some(overlay) = &app.overlay {
-        overlay.render(frame, frame.area(), &app.context);
+        overlay.render(frame, frame.area(), &app.monitor.context);
     }
 }
 
 /// Draws the whole screen into memory.
 pub(crate) fn to_buffer(app: &App) -> Buffer {
-    let area = app.context.surface.area;
+    let area = app.monitor.context.surface.area;
     let backend = TestBackend::new(area.width, area.height);
     let mut terminal = Terminal::new(backend).expect("a buffer never fails");
     terminal.draw(|frame| render(frame, app)).expect("a buffer never fails");
@@ -78,7 +78,7 @@ pub(crate) fn to_buffer(app: &App) -> Buffer {
 /// Returns all offers on the screen, in the order of drawing. This takes as long as a frame.
 pub fn offers(app: &App) -> Vec<Offer> {
     to_buffer(app);
-    app.context.surface.offers.take()
+    app.monitor.context.surface.offers.take()
 }
 
 /// Returns the offer at a position.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::command::UiCommand;
 use crate::input::{KeyEvent, KeyEventKind, MouseEvent, MouseEventKind};
+use crate::shell::action::Action;
 use epaxos_core::control::request::Report;
 
 /// An event for the screen.
@@ -19,10 +19,12 @@ pub enum ScreenEvent {
     Resize(u16, u16),
     /// New reports from the cluster.
     Reports(Vec<Report>),
+    /// New reports from the cluster of the demo.
+    DemoReports(Vec<Report>),
     /// The time since the start.
     Tick(Duration),
-    /// A command of the user interface.
-    Execute(UiCommand),
+    /// An action, as if its key was pressed.
+    Execute(Action),
     /// Time for the next slice of the background job.
     ContinueJob,
     /// Time for the next picture of a movement.

@@ -13,7 +13,6 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Clear;
 
 use crate::area::SizeClass;
-use crate::command::UiCommand;
 use crate::context::selection::Selection;
 use crate::context::{Context, Navigation, Ticked};
 use crate::ids::{PaneId, Screen};
@@ -24,10 +23,13 @@ use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
 use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
 use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::PaneKey;
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::explain::joined_ballots;
 use epaxos_core::export::space_time::DiagramPart;
-use epaxos_core::lesson::Lesson;
 
 pub use crate::screens::all_panes::Panes;
 
@@ -104,33 +106,16 @@ impl Screens {
         }
     }
 
-    pub(crate) fn restore(&mut self, saved: SavedScreens, cx: &mut Context) {
-        let mut lesson = std::mem::take(&mut self.panes.lesson);
-        lesson.take_back(saved.panes.lesson, cx);
-        self.panes = Panes { lesson, ..saved.panes };
+    pub(crate) fn restore(&mut self, saved: SavedScreens) {
+        self.panes = saved.panes;
         self.shown = saved.shown;
         self.focuses = saved.focuses;
         self.zoomed = saved.zoomed;
     }
 
-    /// Offers lessons, which have a name each. Starts the chosen one, or shows the list.
-    pub(crate) fn open_lessons(
-        &mut self,
-        lessons: Vec<(String, Lesson)>,
-        chosen: Option<usize>,
-        cx: &mut Context,
-    ) {
-        self.panes.lesson.start(lessons, chosen, cx);
-    }
-
-    /// Returns the lesson on the screen, if any.
-    pub fn lesson(&self) -> Option<&Lesson> {
-        self.panes.lesson.shown_lesson().map(|active| &active.lesson)
-    }
-
     /// Whether the displayed screen is that of a challenge.
     pub(crate) fn shows_challenge(&self, cx: &Context) -> bool {
-        self.shown == Screen::Lesson && self.panes.lesson.shown_challenge(cx).is_some()
+        self.shown == Screen::Lesson && cx.course.shown_challenge().is_some()
     }
 
     /// Returns the layout of the terminal.
@@ -145,13 +130,12 @@ impl Screens {
 
     /// Returns the layout for a message of this many rows.
     pub(crate) fn layout_with_message(&self, area: Rect, message: u16, cx: &Context) -> Layout {
-        let lesson = &self.panes.lesson;
         let is_recovered = |id| joined_ballots(cx.view(), id).iter().any(Option::is_some);
-        let height = &|width| lesson.height_needed(width, cx);
+        let height = &|width| lesson::height_needed(width, cx);
         let needs = LessonNeeds {
-            panes: lesson.side_panes(cx),
+            panes: lesson::side_panes(cx),
             height,
-            spare_rows: lesson.spare_rows(),
+            spare_rows: lesson::spare_rows(cx),
             is_challenge: self.shows_challenge(cx),
             distances_width: sites::distances_width(cx),
             is_moving: cx.is_within_film(),
@@ -232,14 +216,8 @@ impl Screens {
         self.focuses.insert(self.shown, pane);
     }
 
-    /// Shows all panes of the overview.
-    pub(crate) fn show_overview(&mut self) {
-        (self.shown, self.zoomed) = (Screen::Overview, false);
-        self.focuses.remove(&Screen::Overview);
-    }
-
     /// Ends the enlargement of a pane. Its focus ends too, since that may hide other panes.
-    fn show_all_panes(&mut self) {
+    pub(crate) fn show_all_panes(&mut self) {
         if std::mem::take(&mut self.zoomed) {
             self.focuses.remove(&self.shown);
         }
@@ -331,69 +309,65 @@ impl Screens {
 
     /// Returns the panes that can execute a command, in order of precedence. Only the focused pane
     /// moves its selection or opens it.
-    fn candidates(&self, command: UiCommand, cx: &Context) -> Vec<PaneId> {
+    fn candidates(&self, key: PaneKey, cx: &Context) -> Vec<PaneId> {
         let focus = self.focused(cx);
-        match command {
-            UiCommand::Go(_) | UiCommand::Open => vec![focus],
+        match key {
+            PaneKey::Go(_) | PaneKey::Open => vec![focus],
             _ => [focus].into_iter().chain(self.main_pane()).chain(PaneId::ALL).collect(),
         }
     }
 
-    /// Executes a command of the panes or of the screens. Returns false for all other commands.
-    pub(crate) fn handle(&mut self, command: UiCommand, cx: &mut Context) -> bool {
-        match command {
-            UiCommand::FocusNext => self.move_focus(1, cx),
-            UiCommand::FocusBack => self.move_focus(-1, cx),
-            UiCommand::Zoom => self.zoomed = !self.zoomed,
-            UiCommand::Show(screen) => {
-                self.show_all_panes();
-                self.shown = screen;
-                self.jump_list.clear();
-            }
-            // An enlarged pane would hide the stage. The context executes the command.
-            UiCommand::Present if self.shown == Screen::Overview => {
-                self.show_all_panes();
-                return false;
-            }
-            _ => return self.handle_in_panes(command, cx),
-        }
-        true
+    /// Shows all panes of another screen.
+    pub(crate) fn switch_to(&mut self, screen: Screen) {
+        self.show_all_panes();
+        self.shown = screen;
+        self.jump_list.clear();
     }
 
-    fn handle_in_panes(&mut self, command: UiCommand, cx: &mut Context) -> bool {
+    /// Gives a key to the first pane that knows it.
+    pub(crate) fn handle(&mut self, key: PaneKey, cx: &mut Context) {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
-        for id in self.candidates(command, cx) {
-            match self.panes.get_mut(id).handle(command, layout.place(id, focus), cx) {
+        for id in self.candidates(key, cx) {
+            match self.panes.get_mut(id).handle(key, layout.place(id, focus), cx) {
                 Handled::Ignored => {}
-                Handled::Done => return true,
-                Handled::Shown => {
-                    if layout.order.contains(&id) && layout.pane(id).is_none() {
-                        self.focus_on(id);
-                    }
-                    return true;
-                }
-            }
-        }
-        matches!(command, UiCommand::Go(_) | UiCommand::Open)
-    }
-
-    /// Whether a command of the panes or of the screens has an effect now. None for all other
-    /// commands.
-    pub(crate) fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
-        match command {
-            UiCommand::FocusNext | UiCommand::FocusBack | UiCommand::Observer | UiCommand::Zoom => {
-                Some(self.layout(cx).order.len() > 1)
-            }
-            UiCommand::Show(_) => Some(true),
-            _ => {
-                let panes = self.candidates(command, cx).into_iter();
-                panes.map(|id| self.panes.get(id)).find_map(|pane| pane.can_handle(command, cx))
+                Handled::Done => return,
+                Handled::Shown => return self.reveal(id, &layout),
             }
         }
     }
 
-    fn move_focus(&mut self, by: isize, cx: &Context) {
+    /// Focuses a pane of the displayed screen, if it is not visible otherwise.
+    fn reveal(&mut self, id: PaneId, layout: &Layout) {
+        if layout.order.contains(&id) && layout.pane(id).is_none() {
+            self.focus_on(id);
+        }
+    }
+
+    /// Whether the panes and their arrangement leave a use for an action.
+    pub(crate) fn allows(&self, action: &Action, cx: &Context) -> bool {
+        use ScreenAction::{FocusBack, FocusNext, NextObserver, Zoom};
+        match action {
+            Action::Screen(FocusNext | FocusBack | NextObserver | Zoom) => {
+                self.layout(cx).order.len() > 1
+            }
+            Action::Pane(key) => {
+                let mut panes = self.candidates(*key, cx).into_iter().map(|id| self.panes.get(id));
+                panes.find_map(|pane| pane.can_handle(*key, cx)).unwrap_or(true)
+            }
+            Action::Course(CourseAction::Return) if cx.course.shown_challenge().is_some() => {
+                self.layout(cx).place(PaneId::Lesson, PaneId::Lesson).area.is_empty()
+            }
+            Action::Course(CourseAction::Return) => {
+                !(self.focused(cx) == PaneId::Lesson
+                    && cx.lesson().is_some()
+                    && cx.showing().is_lesson())
+            }
+            _ => true,
+        }
+    }
+
+    pub(crate) fn move_focus(&mut self, by: isize, cx: &Context) {
         let order = self.layout(cx).order;
         let here = order.iter().position(|pane| *pane == self.focused(cx)).unwrap_or(0);
         let count = isize::try_from(order.len()).unwrap_or(1).max(1);
@@ -446,16 +420,23 @@ impl Screens {
             Navigation::Link(link) => self.follow(*link, cx),
             Navigation::Violation => self.show(Screen::Overview, PaneId::Detail),
             Navigation::Checks(_) => self.shown = Screen::Checks,
-            Navigation::Lesson if self.panes.lesson.shown_challenge(cx).is_some() => {
+            Navigation::Lesson if cx.course.shown_challenge().is_some() => {
                 self.show(Screen::Lesson, PaneId::Messages);
             }
             Navigation::Lesson => self.show(Screen::Lesson, PaneId::Lesson),
             Navigation::NewCluster => {
-                let Panes { lesson, log, .. } = std::mem::take(self).panes;
-                (self.panes.lesson, self.panes.log) = (lesson, log);
+                self.panes.log = std::mem::take(self).panes.log;
                 self.show(Screen::Lesson, PaneId::Lesson);
             }
+            Navigation::Screen(screen) => {
+                self.shown = *screen;
+                self.zoomed = false;
+                self.focuses.remove(screen);
+            }
+            Navigation::PageTurned => self.reveal(PaneId::Lesson, &self.layout(cx)),
             Navigation::Prompt(_)
+            | Navigation::TextStart
+            | Navigation::TextEnd
             | Navigation::Answer
             | Navigation::Event(_)
             | Navigation::LastStep
@@ -489,27 +470,29 @@ impl Screens {
         }
     }
 
-    /// Returns to the position before the last followed link, or else to the main pane or screen.
-    pub(crate) fn back(&mut self, cx: &mut Context) {
+    /// Returns to the position before the last followed link, or else to the main pane or screen. From a
+    /// lesson, the way leads on with the returned action.
+    pub(crate) fn back(&mut self, cx: &mut Context) -> Option<Action> {
         if let Some(origin) = self.jump_list.pop() {
             self.show(origin.screen, origin.pane);
             self.panes.space_time.rows.restore(origin.event);
             cx.selection = origin.selection;
-            return;
+            return None;
         }
         match (self.shown, self.focused(cx)) {
             (_, PaneId::Why) => self.focus_on(PaneId::default()),
             (Screen::Overview, PaneId::Detail | PaneId::Replicas | PaneId::Instances) => {
                 self.focuses.remove(&Screen::Overview);
             }
-            (Screen::Overview, _) if cx.settings.has_lessons => cx.navigate(Navigation::Lesson),
-            (Screen::Overview, _) => cx.feedback.message = None,
+            (Screen::Overview, _) if cx.kind.is_course() => cx.navigate(Navigation::Lesson),
+            (Screen::Overview, _) => cx.feedback.clear_message(),
             (Screen::Lesson, pane) if pane == PaneId::Lesson || self.shows_challenge(cx) => {
-                self.handle_in_panes(UiCommand::Lessons, cx);
+                return Some(CourseAction::List.into());
             }
             (Screen::Lesson, _) => self.focus_on(PaneId::Lesson),
             _ => self.shown = Screen::Overview,
         }
+        None
     }
 
     /// Focuses the pane with answers to questions. Returns false if the layout has none.

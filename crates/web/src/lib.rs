@@ -1,7 +1,7 @@
 //! The monitor as a web page: the screens of [`epaxos_screens`] on a simulated cluster. `cargo page FOLDER` builds it.
 //!
 //! ```text
-//!   page.js, input.js ──► Page ──► Monitor ──► App ──► Screen, Words ──► view.js
+//!   page.js, input.js ──► Page ──► Visit ──► App ──► Screen, Words ──► view.js
 //!                                     │         ▲
 //!                       host.js ◄─────┤         │ reports
 //!                                     └──► PacedCluster
@@ -12,18 +12,18 @@
 #![warn(unreachable_pub)]
 
 // The modules in reading order: `host`, `keys`, `screen` and `words` speak to the browser. A `run` is an app with
-// its cluster, and `effects` are its downloads and copies. The `monitor` has the runs. `opening`, `progress`
+// its cluster, and `effects` are its downloads and copies. The `visit` has the runs. `opening`, `progress`
 // and `wins` act on it, and read the `storage`.
 
 mod effects;
 mod host;
 mod keys;
-mod monitor;
 mod opening;
 mod progress;
 mod run;
 mod screen;
 mod storage;
+mod visit;
 mod wins;
 mod words;
 
@@ -33,9 +33,9 @@ use ratatui::layout::Position;
 use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use crate::monitor::Monitor;
 use crate::progress::Progress;
 use crate::screen::Screen;
+use crate::visit::Visit;
 use crate::words::Words;
 use epaxos_core::challenge::Challenge;
 use epaxos_screens::context::Severity;
@@ -47,7 +47,7 @@ use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings, picture}
 /// The monitor, as the scripts call it.
 #[wasm_bindgen]
 pub struct Page {
-    monitor: Monitor,
+    visit: Visit,
     screen: Screen,
     words: Option<Words>,
     /// The number of the app in the document, and the version of its picture.
@@ -65,44 +65,44 @@ impl Page {
             keyboard: Keyboard::of_locale(language),
             ..MonitorSettings::in_browser(Theme::Dark, key_bindings())
         };
-        let mut monitor = Monitor::new(settings);
+        let mut visit = Visit::new(settings);
         let mut progress = Progress::default();
-        progress.exchange(&mut monitor);
-        Self { monitor, screen: Screen::default(), words: None, drawn: None, progress }
+        progress.exchange(&mut visit);
+        Self { visit, screen: Screen::default(), words: None, drawn: None, progress }
     }
 
     /// Sets the number of cells for the panes.
     pub fn resize(&mut self, columns: u16, rows: u16) {
-        self.monitor.send(ScreenEvent::Resize(columns, rows));
+        self.visit.send(ScreenEvent::Resize(columns, rows));
     }
 
     /// Follows the colours of the system.
     pub fn set_light(&mut self, is_light: bool) {
         let theme = if is_light { Theme::Light } else { Theme::Dark };
-        self.monitor.change_settings(|settings| settings.theme = theme);
+        self.visit.change_settings(|settings| settings.theme = theme);
     }
 
     /// Follows the visitor's wish for less motion.
     pub fn reduce_motion(&mut self, reduces: bool) {
-        self.monitor.change_settings(|settings| settings.reduces_motion = reduces);
+        self.visit.change_settings(|settings| settings.reduces_motion = reduces);
     }
 
     /// Lets time pass for the cluster and the screens.
     pub fn advance(&mut self, milliseconds: f64) {
-        self.monitor.advance(Duration::try_from_secs_f64(milliseconds / 1e3).unwrap_or_default());
+        self.visit.advance(Duration::try_from_secs_f64(milliseconds / 1e3).unwrap_or_default());
     }
 
     /// Does a slice of the work in the background. Returns false if there is none.
     pub fn work(&mut self) -> bool {
-        self.monitor.work()
+        self.visit.work()
     }
 
     /// Exchanges the progress in lessons with the storage. Returns what has changed on the screen, as JSON.
     pub fn draw(&mut self) -> Option<String> {
-        self.monitor.load_wins();
-        self.progress.exchange(&mut self.monitor);
-        let app = self.monitor.shown();
-        let version = (self.monitor.switches(), app.context.version());
+        self.visit.load_wins();
+        self.progress.exchange(&mut self.visit);
+        let app = self.visit.app();
+        let version = (self.visit.switches(), app.context().version());
         if self.drawn.replace(version) == Some(version) {
             return None;
         }
@@ -111,7 +111,7 @@ impl Page {
         let words = Words::of(app);
         let changed = (self.words.as_ref() != Some(&words)).then(|| words.describe());
         self.words = Some(words);
-        let is_stage = app.context.settings.presenting;
+        let is_stage = app.context().settings.presenting;
         let frame =
             json!({ "parts": parts, "shapes": shapes, "words": changed, "isStage": is_stage });
         Some(frame.to_string())
@@ -119,121 +119,123 @@ impl Page {
 
     /// Returns the end of a link to the demo, the list, the lesson or the cluster on the screen.
     pub fn place(&self) -> String {
-        self.monitor.shown().place()
+        self.visit.app().monitor().place()
     }
 
     /// Returns a number that changes when a link or a file replaces the visitor's run.
     pub fn run(&self) -> u32 {
-        self.monitor.number()
+        self.visit.number()
     }
 
     /// Returns to the run with this number. Returns false if it is gone.
     pub fn restore(&mut self, run: u32) -> bool {
-        self.monitor.restore(run)
+        self.visit.restore(run)
     }
 
     /// Names the position on the screen, if the visitor has made it by own steps in a lesson or a challenge.
     pub fn own_position(&self) -> Option<String> {
-        let app = self.monitor.shown();
-        let timeline = &app.context.timeline;
-        let is_kept = app.shows_own_steps() && timeline.branch().len() <= KEPT_STEPS_MAX;
-        is_kept.then(|| format!("{} {:?} {}", timeline.switches, timeline.position(), app.place()))
+        let app = self.visit.app();
+        let timeline = &app.context().timeline;
+        let is_kept = app.monitor().shows_own_steps() && timeline.branch().len() <= KEPT_STEPS_MAX;
+        is_kept.then(|| {
+            format!("{} {:?} {}", timeline.switches, timeline.position(), app.monitor().place())
+        })
     }
 
     /// Returns the end of a link to the step on the screen, if the run fits into one.
     pub fn link(&self) -> Option<String> {
-        self.monitor.shown().link().ok()
+        self.visit.app().monitor().link().ok()
     }
 
     /// Shows an earlier place as the visitor has left it.
     pub fn return_to(&mut self, place: &str) {
-        let result = opening::return_to(&mut self.monitor, place);
-        self.monitor.show_error(result);
+        let result = opening::return_to(&mut self.visit, place);
+        self.visit.show_error(result);
     }
 
     /// Copies a link to the step on the screen. The demo goes on.
     pub fn share(&mut self) {
-        let result = self.monitor.shown().link().map(|fragment| host::copy_link(&fragment));
-        self.monitor.show_error(result);
+        let result = self.visit.app().monitor().link().map(|fragment| host::copy_link(&fragment));
+        self.visit.show_error(result);
     }
 
     /// Shows a text in a window, where the visitor can select it.
     pub fn show(&mut self, title: String, text: &str) {
         let lines = text.lines().map(str::to_owned).collect();
-        self.monitor.call_shown(|app| app.context.feedback.output = Some((title, lines)));
+        self.visit.call_app(|app| app.call(|monitor| monitor.show_window(title, lines)));
     }
 
     /// Whether the visitor would lose branches or bookmarks by leaving.
     pub fn has_work(&self) -> bool {
-        self.monitor.app().has_work()
+        self.visit.app().monitor().has_work()
     }
 
     /// Plays the demo.
     pub fn start_demo(&mut self) {
-        opening::start_demo(&mut self.monitor);
+        opening::start_demo(&mut self.visit);
     }
 
     /// Opens what the end of a link names, from `#` on.
     pub fn open_link(&mut self, fragment: &str) {
-        let result = opening::open_link(&mut self.monitor, fragment);
-        self.monitor.show_error(result);
+        let result = opening::open_link(&mut self.visit, fragment);
+        self.visit.show_error(result);
     }
 
     /// Opens a dropped recording or lesson.
     pub fn open_file(&mut self, name: &str, text: &str) {
-        let result = opening::open_file(&mut self.monitor, name, text);
-        self.monitor.show_error(result);
+        let result = opening::open_file(&mut self.visit, name, text);
+        self.visit.show_error(result);
     }
 
     /// Lists a lesson or a challenge after the built-in ones. Returns the error in it, if it has one.
     pub fn add_lesson(&mut self, name: &str, text: &str) -> Option<String> {
         if Challenge::is_one(text) {
-            return opening::add_challenge(&mut self.monitor, name, text).err();
+            return opening::add_challenge(&mut self.visit, name, text).err();
         }
-        opening::add_lesson(&mut self.monitor, name, text).err()
+        opening::add_lesson(&mut self.visit, name, text).err()
     }
 
     /// Shows a message above the prompt.
     pub fn notify(&mut self, message: String, is_error: bool) {
-        self.monitor.notify(message, if is_error { Severity::Bad } else { Severity::Good });
+        self.visit.notify(message, if is_error { Severity::Bad } else { Severity::Good });
     }
 
     /// Processes a key, with the names of a `KeyboardEvent`. Returns false if the monitor has no such key.
     pub fn key(&mut self, key: &str, code: &str, shift: bool) -> bool {
         if let Some((typed, english)) = keys::position(key, code, shift) {
-            self.monitor.app_mut().context.settings.keyboard.learn(typed, english);
+            self.visit.change_settings(|settings| settings.keyboard.learn(typed, english));
         }
         let Some(event) = keys::event(key) else { return false };
-        if let Some(to) = self.monitor.shown().scrolls_text(&event) {
+        if let Some(to) = self.visit.app().scrolls_text(&event) {
             host::scroll_text(to.by(1));
         }
         // A window closes without the end of the demo behind it.
         if key == "Escape"
-            && self.monitor.shown().context.is_in_demo()
-            && self.monitor.call_shown(|app| app.overlay.take().is_some())
+            && self.visit.app().context().is_in_demo()
+            && self.visit.call_app(|app| app.set_window(None).is_some())
         {
             return true;
         }
-        self.monitor.send(ScreenEvent::Key(event));
+        self.visit.send(ScreenEvent::Key(event));
         true
     }
 
     /// Processes Tab in a region. Returns false if the browser must move the focus.
     pub fn tab(&mut self, region: &str, is_back: bool) -> bool {
-        region.parse().is_ok_and(|region| self.monitor.call_shown(|app| app.tab(region, is_back)))
+        region.parse().is_ok_and(|region| self.visit.call_app(|app| app.tab(region, is_back)))
     }
 
     /// Follows the focus into a region.
     pub fn focus(&mut self, region: &str) {
         if let Ok(region) = region.parse() {
-            self.monitor.call_shown(|app| app.focus(region));
+            self.visit.call_app(|app| app.focus(region));
         }
     }
 
     /// Takes the content of the text field, with the number of characters before its cursor.
     pub fn edit(&mut self, text: &str, cursor: usize) {
-        self.monitor.uncover();
-        self.monitor.call_shown(|app| app.edit(text, cursor));
+        self.visit.uncover();
+        self.visit.call_app(|app| app.edit(text, cursor));
     }
 
     /// Performs the offer of a button.
@@ -243,30 +245,30 @@ impl Page {
             return;
         };
         // The offers of a demo are not meant for the run behind it.
-        if matches!(region, Region::Playback | Region::Window) || !self.monitor.uncover() {
-            self.monitor.call_shown(|app| app.press(region, offer));
+        if matches!(region, Region::Playback | Region::Window) || !self.visit.uncover() {
+            self.visit.call_app(|app| app.press(region, offer));
         }
     }
 
     /// Processes pasted text.
     pub fn paste(&mut self, text: String) {
-        self.monitor.send(ScreenEvent::Paste(text));
+        self.visit.send(ScreenEvent::Paste(text));
     }
 
     /// Whether the monitor handles the mouse.
     pub fn has_mouse(&self) -> bool {
-        self.monitor.app().context.settings.mouse
+        self.visit.app().context().settings.mouse
     }
 
     /// Whether dragging from this cell moves through the run, and selects no text.
     pub fn is_on_timeline(&self, column: u16, row: u16) -> bool {
-        let app = self.monitor.shown();
-        app.screens.layout(&app.context).timeline.contains(Position::new(column, row))
+        let app = self.visit.app();
+        app.layout().timeline.contains(Position::new(column, row))
     }
 
     /// Processes a click or a tap on a cell.
     pub fn click(&mut self, column: u16, row: u16) {
-        self.monitor.call_shown(|app| app.focus(Region::Panes));
+        self.visit.call_app(|app| app.focus(Region::Panes));
         self.point(MouseEventKind::Down(MouseButton::Left), column, row);
     }
 
@@ -286,7 +288,7 @@ impl Page {
 
     fn point(&mut self, kind: MouseEventKind, column: u16, row: u16) {
         let event = MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE };
-        self.monitor.send(ScreenEvent::Mouse(event));
+        self.visit.send(ScreenEvent::Mouse(event));
     }
 }
 

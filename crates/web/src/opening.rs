@@ -1,101 +1,103 @@
 //! Opens links and files. One that is not valid leaves the run as it is.
 
-use crate::monitor::Monitor;
 use crate::run::first_conditions;
+use crate::visit::Visit;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::script::command::{Burst, ScriptCommand};
 use epaxos_core::timeline::link::{Link, LinkedLesson};
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_protocol::command::shown;
-use epaxos_screens::App;
+use epaxos_screens::Monitor;
+use epaxos_screens::action::Action;
 use epaxos_screens::context::Severity;
 
 /// Plays the demo on the stage. If the cluster is empty, it plays there, and the visitor can take it over.
-pub(crate) fn start_demo(monitor: &mut Monitor) {
-    monitor.show_run();
-    let app = monitor.app();
-    let cx = &app.context;
-    let is_empty = cx.timeline.replay.is_none() && cx.view().log.is_empty() && !app.has_work();
+pub(crate) fn start_demo(visit: &mut Visit) {
+    visit.show_run();
+    let app = visit.app();
+    let cx = app.context();
+    let is_empty =
+        cx.timeline.replay.is_none() && cx.view().log.is_empty() && !app.monitor().has_work();
     if is_empty && cx.view().conditions == first_conditions() {
-        monitor.play();
-        monitor.call(|app| app.context.start_demo());
+        visit.play();
+        visit.call(Monitor::start_demo);
     } else {
-        let result = monitor.call(App::demo);
-        monitor.show_error(result);
+        let result = visit.call(|monitor| monitor.perform(Action::Demo));
+        visit.show_error(result);
     }
 }
 
-pub(crate) fn open_link(monitor: &mut Monitor, fragment: &str) -> Result<(), String> {
+pub(crate) fn open_link(visit: &mut Visit, fragment: &str) -> Result<(), String> {
     let link = Link::parse(fragment)?;
-    monitor.discard_demo();
+    visit.discard_demo();
     match (link, LinkedLesson::of(fragment)) {
         (Link::Run(recording, at), lesson) => {
-            open_run(monitor, OpenedRun::replay("the link", recording, at)?, lesson);
+            open_run(visit, OpenedRun::replay("the link", recording, at)?, lesson);
         }
-        (_, Some(lesson)) => open_lesson(monitor, &lesson)?,
-        (Link::Cluster(replicas), _) => monitor.open_cluster(replicas),
-        (Link::Lessons, _) => monitor.call(|app| app.learn(None)),
-        (Link::Challenges, _) => monitor.call(App::list_challenges),
-        (Link::Play, _) => monitor.play(),
-        _ if monitor.app().context.settings.reduces_motion => {
-            monitor.play();
+        (_, Some(lesson)) => open_lesson(visit, &lesson)?,
+        (Link::Cluster(replicas), _) => visit.open_cluster(replicas),
+        (Link::Lessons, _) => visit.call(|monitor| monitor.learn(None)),
+        (Link::Challenges, _) => visit.call(Monitor::list_challenges),
+        (Link::Play, _) => visit.play(),
+        _ if visit.app().context().settings.reduces_motion => {
+            visit.play();
             let message =
                 "your system asks for less motion, so the demo waits; type demo to play it";
-            monitor.notify(message.to_owned(), Severity::Plain);
+            visit.notify(message.to_owned(), Severity::Plain);
         }
-        _ => start_demo(monitor),
+        _ => start_demo(visit),
     }
     Ok(())
 }
 
 /// Like [`open_link`], but the visitor's run stays as it is, also if it is a recording.
-pub(crate) fn return_to(monitor: &mut Monitor, place: &str) -> Result<(), String> {
+pub(crate) fn return_to(visit: &mut Visit, place: &str) -> Result<(), String> {
     if Link::parse(place)? != Link::Play {
-        return open_link(monitor, place);
+        return open_link(visit, place);
     }
-    monitor.show_run();
+    visit.show_run();
     Ok(())
 }
 
 /// Opens a run within its lesson or challenge, or else as a recording.
-fn open_run(monitor: &mut Monitor, mut run: OpenedRun, lesson: Option<LinkedLesson>) {
+fn open_run(visit: &mut Visit, mut run: OpenedRun, lesson: Option<LinkedLesson>) {
     if let Some(lesson) = lesson
         && run.problems.is_empty()
     {
-        if monitor.call(|app| app.open_linked(&lesson) && app.follow_run(&run)) {
+        if visit.call(|monitor| monitor.open_linked(&lesson) && monitor.follow_run(&run)) {
             return;
         }
         let name = shown::quoted(&lesson.name);
         run.problems.push(format!("its lesson {name} is missing on this page, or has changed"));
     }
-    monitor.open_run("the link", run);
+    visit.open_run("the link", run);
 }
 
-fn open_lesson(monitor: &mut Monitor, lesson: &LinkedLesson) -> Result<(), String> {
-    if monitor.call(|app| app.open_linked(lesson)) {
+fn open_lesson(visit: &mut Visit, lesson: &LinkedLesson) -> Result<(), String> {
+    if visit.call(|monitor| monitor.open_linked(lesson)) {
         return Ok(());
     }
-    let count = BUILT_IN.len() + monitor.app().context.settings.own_lessons.len();
+    let count = BUILT_IN.len() + visit.app().context().settings.own_lessons.len();
     let word = shown::quoted(&lesson.name);
     Err(format!("the link names the lesson {word}; this page has 1 to {count}"))
 }
 
 /// Opens a recording, a token, a link, a lesson or a challenge. The content tells which one a file is.
-pub(crate) fn open_file(monitor: &mut Monitor, file: &str, text: &str) -> Result<(), String> {
+pub(crate) fn open_file(visit: &mut Visit, file: &str, text: &str) -> Result<(), String> {
     if Link::is_one(text) && LinkedLesson::of(text).is_some() {
-        open_link(monitor, text)?;
+        open_link(visit, text)?;
     } else if OpenedRun::is_one(text) {
         let name = shown::name(file);
-        monitor.open_run(&name, OpenedRun::read(&name, text.as_bytes())?);
+        visit.open_run(&name, OpenedRun::read(&name, text.as_bytes())?);
     } else if Challenge::is_one(text) {
-        let name = add_challenge(monitor, file, text)?;
-        monitor.call(|app| app.take_challenge(&name));
-        warn(monitor, file, Challenge::parse(text).ok().as_ref().map(Challenge::opening));
+        let name = add_challenge(visit, file, text)?;
+        visit.call(|monitor| monitor.take_challenge(&name));
+        warn(visit, file, Challenge::parse(text).ok().as_ref().map(Challenge::opening));
     } else if text.trim_start().starts_with('#') || file.to_lowercase().ends_with(".lesson") {
-        let index = add_lesson(monitor, file, text)?;
-        monitor.call(|app| app.learn(Some(index)));
-        warn(monitor, file, Lesson::parse(text).ok().as_ref());
+        let index = add_lesson(visit, file, text)?;
+        visit.call(|monitor| monitor.learn(Some(index)));
+        warn(visit, file, Lesson::parse(text).ok().as_ref());
     } else {
         return Err(format!("{} is neither a recording nor a lesson", shown::name(file)));
     }
@@ -103,35 +105,33 @@ pub(crate) fn open_file(monitor: &mut Monitor, file: &str, text: &str) -> Result
 }
 
 /// Shows the warnings about a file that its author tries out.
-fn warn(monitor: &mut Monitor, file: &str, lesson: Option<&Lesson>) {
+fn warn(visit: &mut Visit, file: &str, lesson: Option<&Lesson>) {
     if let Some(lesson) = lesson.filter(|lesson| !lesson.warnings.is_empty()) {
         let title = format!("Warnings about {}", shown::name(file));
         let lines = lesson.warnings.iter().map(ToString::to_string).collect();
-        monitor.call(|app| app.context.feedback.output = Some((title, lines)));
+        visit.call(|monitor| monitor.show_window(title, lines));
     }
 }
 
 /// Lists a lesson, in place of an earlier one with the same name. Returns its index.
-pub(crate) fn add_lesson(monitor: &mut Monitor, file: &str, text: &str) -> Result<usize, String> {
+pub(crate) fn add_lesson(visit: &mut Visit, file: &str, text: &str) -> Result<usize, String> {
     let lesson = Lesson::parse(text).map_err(|error| format!("{}: {error}", shown::name(file)))?;
     check_length(file, &lesson)?;
     let entry = (name_of(file), lesson.with_fitting_rules());
-    let own = &mut monitor.app_mut().context.settings.own_lessons;
-    let index = own.iter().position(|(name, _)| *name == entry.0).unwrap_or(own.len());
-    own.splice(index..own.len().min(index + 1), [entry]);
-    Ok(BUILT_IN.len() + index)
+    visit.change_settings(|settings| {
+        let own = &mut settings.own_lessons;
+        let index = own.iter().position(|(name, _)| *name == entry.0).unwrap_or(own.len());
+        own.splice(index..own.len().min(index + 1), [entry]);
+        Ok(BUILT_IN.len() + index)
+    })
 }
 
 /// Lists a challenge, in place of an earlier one with the same name. Returns that name.
-pub(crate) fn add_challenge(
-    monitor: &mut Monitor,
-    file: &str,
-    text: &str,
-) -> Result<String, String> {
+pub(crate) fn add_challenge(visit: &mut Visit, file: &str, text: &str) -> Result<String, String> {
     let parsed = Challenge::parse(text);
     let challenge = parsed.map_err(|error| format!("{}: {error}", shown::name(file)))?;
     check_length(file, challenge.opening())?;
-    monitor.app_mut().add_challenge(name_of(file), challenge);
+    visit.change_settings(|settings| settings.add_challenge(name_of(file), challenge));
     Ok(name_of(file))
 }
 

@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::monitor::Monitor;
+use crate::visit::Visit;
 use crate::{host, storage};
-use epaxos_screens::ScreenEvent;
 use epaxos_screens::context::{LessonProgress, Severity};
 
 type ByTitle = BTreeMap<String, LessonProgress>;
@@ -23,9 +22,9 @@ pub(crate) struct Progress {
 
 impl Progress {
     /// Stores the changes of this tab, and shows those of the others. Damaged storage stays as it is.
-    pub(crate) fn exchange(&mut self, monitor: &mut Monitor) {
+    pub(crate) fn exchange(&mut self, visit: &mut Visit) {
         let json = host::load("progress");
-        let now = &monitor.app().context.settings.lessons;
+        let now = &visit.app().context().settings.lessons;
         if json == self.json && *now == self.own {
             return;
         }
@@ -43,14 +42,14 @@ impl Progress {
                     "progress",
                     &serde_json::to_string(&self.shared).expect("plain data"),
                 ),
-                Err(reason) => monitor
-                    .app_mut()
-                    .context
-                    .notify(format!("your progress is not stored: {reason}"), Severity::Bad),
+                Err(reason) => {
+                    let warning = format!("your progress is not stored: {reason}");
+                    visit
+                        .call_app(|app| app.call(|monitor| monitor.notify(warning, Severity::Bad)));
+                }
             }
         }
-        monitor.app_mut().adopt_progress(self.shared.clone());
-        monitor.send(ScreenEvent::Frame);
-        self.own.clone_from(&monitor.app().context.settings.lessons);
+        visit.call_app(|app| app.call(|monitor| monitor.adopt_progress(&self.shared)));
+        self.own.clone_from(&visit.app().context().settings.lessons);
     }
 }

@@ -12,14 +12,15 @@ pub(crate) struct Run {
     pub app: App,
     /// `None` for a recording.
     cluster: Option<PacedCluster>,
+    /// The cluster of a demo that covers the run.
+    demo: Option<PacedCluster>,
     clock: Duration,
-    last_tick: Option<Duration>,
 }
 
 impl Run {
     /// Creates a run without a cluster.
     pub(crate) fn new(app: App) -> Self {
-        Self { app, cluster: None, clock: Duration::ZERO, last_tick: None }
+        Self { app, cluster: None, demo: None, clock: Duration::ZERO }
     }
 
     /// Replaces the cluster by an empty one in slow motion.
@@ -27,19 +28,29 @@ impl Run {
         self.cluster = Some(PacedCluster::new(config, first_conditions()));
     }
 
+    /// Plays the demo on a cluster of its own.
+    pub(crate) fn start_demo(&mut self, config: ClusterConfig) {
+        self.demo = Some(PacedCluster::new(config.clone(), first_conditions()));
+        self.app.call(|monitor| monitor.open_demo(config));
+    }
+
     /// Returns the app, with its clock set.
     pub(crate) fn app_now(&mut self) -> &mut App {
-        self.app.context.clock = Some(self.clock);
+        self.app.call(|monitor| monitor.set_clock(self.clock));
         &mut self.app
     }
 
     /// Gives an event to the app. Returns its effects, except the requests to the cluster.
     pub(crate) fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
         let mut others = Vec::new();
-        for effect in self.app_now().update(event) {
-            match (effect, &mut self.cluster) {
-                (UiEffect::Request(request), Some(cluster)) => cluster.request(request),
-                (effect, _) => others.push(effect),
+        for effect in self.app.update_at(self.clock, event) {
+            match (effect, &mut self.cluster, &mut self.demo) {
+                (UiEffect::Request(request), Some(cluster), _)
+                | (UiEffect::DemoRequest(request), _, Some(cluster)) => {
+                    cluster.request(request);
+                }
+                (UiEffect::EndDemo, ..) => self.demo = None,
+                (effect, ..) => others.push(effect),
             }
         }
         others
@@ -48,16 +59,14 @@ impl Run {
     /// Lets time pass. Returns the same effects as [`Run::update`].
     pub(crate) fn advance(&mut self, elapsed: Duration) -> Vec<UiEffect> {
         self.clock += elapsed;
-        let reports = self.cluster.as_mut().map(|cluster| cluster.advance(elapsed));
-        let reports = reports.filter(|reports| !reports.is_empty()).map(ScreenEvent::Reports);
-        let frame = self.app.is_moving().then_some(ScreenEvent::Frame);
-        let interval = self.app.context.pace().map_or(TICK, |pace| pace.min(TICK));
-        let is_due = self.last_tick.is_none_or(|last| self.clock >= last + interval);
-        let tick = is_due.then_some(ScreenEvent::Tick(self.clock));
-        if is_due {
-            self.last_tick = Some(self.clock);
-        }
-        [reports, tick, frame].into_iter().flatten().flat_map(|event| self.update(event)).collect()
+        let advance = |cluster: &mut Option<PacedCluster>| {
+            Some(cluster.as_mut()?.advance(elapsed)).filter(|reports| !reports.is_empty())
+        };
+        let mut events = Vec::from_iter(advance(&mut self.cluster).map(ScreenEvent::Reports));
+        events.extend(advance(&mut self.demo).map(ScreenEvent::DemoReports));
+        // The browser paces the frames.
+        events.extend(self.app.wake(self.clock));
+        events.into_iter().flat_map(|event| self.update(event)).collect()
     }
 }
 
@@ -65,6 +74,3 @@ impl Run {
 pub(crate) fn first_conditions() -> NetworkConditions {
     NetworkConditions { slow: SlowMotion::USUAL, ..NetworkConditions::default() }
 }
-
-/// The longest time between two ticks.
-const TICK: Duration = Duration::from_millis(500);

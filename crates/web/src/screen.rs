@@ -18,7 +18,7 @@ pub(crate) struct Screen {
 impl Screen {
     /// Takes the cells of an app, and returns its parts in reading order. A row that has not changed is `null`.
     pub(crate) fn draw(&mut self, cells: Buffer, app: &App) -> Value {
-        let now = Self { cells, parts: parts_of(app), theme: app.context.theme() };
+        let now = Self { cells, parts: parts_of(app), theme: app.context().theme() };
         let before = std::mem::replace(self, now);
         let is_alike = before.parts == self.parts && before.theme == self.theme;
         let row = |row: Rect| {
@@ -43,9 +43,9 @@ pub(crate) fn place(area: Rect) -> Value {
 }
 
 fn parts_of(app: &App) -> Vec<(&'static str, Rect)> {
-    let layout = app.screens.layout(&app.context);
+    let layout = app.layout();
     let panes =
-        layout.panes.iter().map(|(id, area)| (app.screens.panes.get(*id).titles()[0], *area));
+        layout.panes.iter().map(|(id, area)| (app.screens().panes.get(*id).titles()[0], *area));
     let edges = [("State", layout.header), ("Timeline", layout.timeline)];
     let mut parts: Vec<_> = panes.chain(edges).filter(|(_, area)| !area.is_empty()).collect();
     parts.sort_by_key(|(_, area)| (area.y, area.x));

@@ -1,8 +1,9 @@
 //! Keeps the winning runs in the storage of the browser, which all tabs share.
 
 use crate::{host, storage};
+use epaxos_screens::Monitor;
+use epaxos_screens::Wins;
 use epaxos_screens::context::Severity;
-use epaxos_screens::{App, Wins};
 
 #[derive(Default)]
 pub(crate) struct StoredWins {
@@ -13,19 +14,19 @@ pub(crate) struct StoredWins {
 }
 
 impl StoredWins {
-    /// Gives the wins of all tabs to the app of the run with this number, unless it has them.
-    pub(crate) fn share(&mut self, app: &mut App, run: u32) {
+    /// Gives the wins of all tabs to the monitor of the run with this number, unless it has them.
+    pub(crate) fn share(&mut self, monitor: &mut Monitor, run: u32) {
         let now = (host::load("wins"), run);
         if now != self.seen {
             // The next win or `hand in` reports damaged storage.
             self.all.add(load().unwrap_or_default());
             self.seen = now;
-            app.add_wins(self.all.clone().at_address(&host::address()));
+            monitor.add_wins(self.all.clone().at_address(&host::address()));
         }
     }
 
     /// Stores the new wins of this tab. Damaged storage stays as it is.
-    pub(crate) fn store(&mut self, app: &mut App, new: Wins) {
+    pub(crate) fn store(&mut self, monitor: &mut Monitor, new: Wins) {
         let stored = load().map(|wins| self.all.add(wins));
         self.all.add(new);
         match stored {
@@ -33,17 +34,17 @@ impl StoredWins {
             Err(reason) => {
                 let warning =
                     format!("your win is not stored, so hand it in before you leave: {reason}");
-                app.context.notify(warning, Severity::Bad);
+                monitor.notify(warning, Severity::Bad);
             }
         }
-        app.add_wins(self.all.clone().at_address(&host::address()));
+        monitor.add_wins(self.all.clone().at_address(&host::address()));
     }
 }
 
 /// Shows and downloads the wins of all tabs. Returns their text.
-pub(crate) fn hand_in(app: &mut App) -> Option<String> {
+pub(crate) fn hand_in(monitor: &mut Monitor) -> Option<String> {
     let stored = load().map(|wins| wins.at_address(&host::address()));
-    app.hand_in(stored, |text| {
+    monitor.hand_in(stored, |text| {
         host::download(FILE, text, &format!("downloading {FILE}"));
         Ok(format!("{FILE} from your downloads"))
     })

@@ -20,7 +20,7 @@ impl Words {
     /// Returns those of an app that was just drawn.
     pub(crate) fn of(app: &App) -> Self {
         let (outline, in_panes) = Outline::of(app);
-        Self { outline, in_panes, theme: app.context.theme() }
+        Self { outline, in_panes, theme: app.context().theme() }
     }
 
     /// Returns the offer of a button, unless the screen has withdrawn it.

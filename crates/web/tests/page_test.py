@@ -98,8 +98,8 @@ class Monitor(Page):
             ("crash R1", "R1 DOWN"),
             ("replace R1", "epoch 1"),
             ("put x 1 @R0", "put x 1 = ok"),
-            ("present", "leave stage"),
-            ("present", "Dependencies"),
+            ("stage", "leave stage"),
+            ("stage", "Dependencies"),
             ("demo", "Every replica leads commands"),
             ("reset", "this is a new, empty cluster"),
         ]:

@@ -1,13 +1,15 @@
 //! The log screen with the log of the program.
 
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_tui::tui::log_pane;
 
 use super::user::User;
 
 fn open(size: (u16, u16)) -> User {
     let mut user = User::new(size);
-    user.app.screens.panes.log = log_pane();
+    user.app = user.app.with_log(log_pane());
+    user.send(ScreenEvent::Frame);
     user.press("6");
     user
 }
@@ -44,8 +46,7 @@ fn a_scrolled_log_says_so_until_now() {
 #[test]
 fn the_log_takes_keys_and_outlasts_the_cluster() {
     let mut user = open((120, 40));
-    user.app.context.open_cluster(ClusterConfig::new(3));
-    user.app.settle();
+    user.app.open_cluster(ClusterConfig::new(3), Vec::new());
     user.press("6");
     assert!(user.text().contains("┌ Targe"), "{}", user.text());
     user.press("h");
@@ -55,7 +56,8 @@ fn the_log_takes_keys_and_outlasts_the_cluster() {
 #[test]
 fn a_scrolled_log_has_a_way_back_in_the_past() {
     let mut user = User::conflict((80, 24));
-    user.app.screens.panes.log = log_pane();
+    user.app = user.app.with_log(log_pane());
+    user.send(ScreenEvent::Frame);
     user.press("p 6 PgUp");
     let text = user.text();
     let (column, row) = user.find(" follow").expect(&text);

@@ -92,7 +92,7 @@ impl Monitor {
         while let Ok(report) = self.reports.try_recv() {
             self.send(ScreenEvent::Reports(vec![report]));
         }
-        self.app.context.feedback.message = None;
+        self.app.monitor_mut().context_mut().feedback.message = None;
     }
 
     fn picture(&mut self, width: u16, height: u16) -> String {
@@ -128,16 +128,16 @@ fn overview() {
         monitor.send(ScreenEvent::Resize(size.0, size.1));
         monitor.run("overview.script");
         // Select R0's write, then R1's reply to R4. The screen previews the delivery of this reply.
-        while monitor.app.screens.focused(&monitor.app.context) != PaneId::Instances {
+        while monitor.app.screens().focused(monitor.app.context()) != PaneId::Instances {
             monitor.press("Tab");
         }
         monitor.press("k k k k");
-        while monitor.app.screens.focused(&monitor.app.context) != PaneId::Messages {
+        while monitor.app.screens().focused(monitor.app.context()) != PaneId::Messages {
             monitor.press("Tab");
         }
         monitor.press("g");
         let row =
-            monitor.app.screens.panes.messages.list.rows().iter().position(
+            monitor.app.screens().panes.messages.list.rows().iter().position(
                 |row| matches!(row, Deliverable::Message(id) if id.to_string() == "R1-1"),
             );
         (0..row.expect("it is held")).for_each(|_| monitor.press("j"));
@@ -153,7 +153,7 @@ fn space_time() {
         monitor.send(ScreenEvent::Resize(size.0, size.1));
         monitor.run("space_time.script");
         monitor.press("2");
-        monitor.app.context.settings.ascii = size == SMALL;
+        monitor.app.monitor_mut().context_mut().settings.ascii = size == SMALL;
         compare(&mut monitor, "space_time", size);
         monitor.stop();
     }
@@ -166,7 +166,7 @@ fn graph() {
         monitor.send(ScreenEvent::Resize(size.0, size.1));
         monitor.run("graph.script");
         monitor.press("3 g");
-        while monitor.app.context.selection.instance.map(|id| id.to_string()).as_deref()
+        while monitor.app.context().selection.instance.map(|id| id.to_string()).as_deref()
             != Some("R4.0")
         {
             monitor.press("j");

@@ -4,6 +4,7 @@
 use std::cell::Cell;
 
 use epaxos_screens::render::render;
+use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_tui::tui::canvas::{Canvas, has_certain_width};
 use epaxos_tui::tui::log_pane;
 use ratatui::backend::CrosstermBackend;
@@ -98,7 +99,8 @@ fn every_screen_looks_the_same_as_on_an_empty_terminal() {
     let lines: Vec<&str> = puts.iter().map(String::as_str).collect();
     for size in [(120, 40), (80, 24)] {
         let mut user = User::with(ScriptedCluster::after(&lines), size);
-        user.app.screens.panes.log = log_pane();
+        user.app = user.app.with_log(log_pane());
+        user.send(ScreenEvent::Frame);
         let mut screens = WIDTHS.map(|(name, width)| (name, Screen::new(size, width)));
         for keys in ["5", "1", "2", "5 j j", "3", "4", "5", "8", "7", "5 ?", "Esc 2", "1", "5", "6"]
         {
@@ -162,7 +164,8 @@ fn ratatui_alone_leaves_half_of_a_flag() {
 #[test]
 fn the_app_itself_uses_only_characters_of_certain_width() {
     let mut user = User::conflict((120, 40));
-    user.app.screens.panes.log = log_pane();
+    user.app = user.app.with_log(log_pane());
+    user.send(ScreenEvent::Frame);
     for keys in ["1", "2", "h", "3", "m", "t", "4", "5", "6", "7", "8", "w", "?", "Esc ["] {
         user.press(keys);
         for cell in &user.buffer().content {

@@ -84,7 +84,7 @@ fn the_main_job_needs_no_key() {
         terminal.click_for("why  ", "why", "Why did");
         terminal.click("Esc close");
         terminal.wait_gone("┌ Why ─");
-        terminal.click_for("[,] back", "step-back", "BACK");
+        terminal.click_for("[,] back", "back", "BACK");
         terminal.click_for("[$] now", "now", "▶ RUN");
 
         terminal.select("  at R3", "R3");

@@ -8,9 +8,9 @@ use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
-use epaxos_screens::command::LogKey;
+use epaxos_screens::pane_key::LogKey;
 use epaxos_screens::panes::log::{LogPane, ProgramLog};
-use epaxos_screens::{App, Theme};
+use epaxos_screens::{Monitor, Theme};
 use epaxos_tui::tui::clusters::ClusterLink;
 use epaxos_tui::tui::state_folder::StateFolder;
 use epaxos_tui::tui::{MonitorOptions, show};
@@ -204,12 +204,10 @@ fn panicking_monitor() {
     let crash =
         ReplayStep { replica: ReplicaId(0), now: Time(0), input: ReplayInput::Crash, unseen: None };
     run.add_step(BranchId::MAIN, crash);
-    let setup = |mut app: App| {
-        app.screens.panes.log = LogPane::new(Arc::new(Broken));
-        app.with_recording(run)
-    };
+    let setup = |monitor: Monitor| monitor.with_recording(run);
+    let log = Some(LogPane::new(Arc::new(Broken)));
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _entered = runtime.enter();
-    let options = MonitorOptions { state, ..MonitorOptions::default() };
+    let options = MonitorOptions { state, log, ..MonitorOptions::default() };
     show(options, ClusterLink::closed(ClusterConfig::new(3)), setup, None).unwrap();
 }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use crate::app::typing::Typing;
 use crate::app::typing::word::Word;
-use crate::command::UiCommand;
 use crate::context::actions::viewpoint::Viewpoint;
 use crate::context::{Context, LessonProgress};
 use crate::offer::Offer;
@@ -25,11 +24,9 @@ pub(crate) struct Guard {
     /// The last letter that a window has taken from the empty prompt, because a program may press keys.
     pub taken_letter: Option<char>,
     /// The command about which the monitor has just asked.
-    pub asked: Option<UiCommand>,
+    pub asked: Option<Action>,
     /// The offer about which the monitor has just asked.
     pub asked_about_click: Option<Offer>,
-    /// Whether the last command was `reset`, and the monitor has asked about it.
-    pub asked_to_reset: bool,
     /// Whether the line at the prompt began in the panes.
     pub has_strayed: bool,
 }
@@ -49,15 +46,14 @@ impl Guard {
     /// Asks once about a line that began in the panes, if it stops or discards live replicas, or disturbs
     /// other processes.
     pub(crate) fn check(&mut self, line: &Line, cx: &Context) -> Result<(), String> {
-        let harms_replicas = line.script().is_some_and(|command| match command {
+        let harms_replicas = line.action.script().is_some_and(|command| match command {
             ScriptCommand::Crash { .. }
             | ScriptCommand::Wipe { .. }
             | ScriptCommand::Members { .. } => true,
             other => cx.is_elsewhere() && !other.is_read_only() && other.proposal().is_none(),
         });
-        let names_harmful_key = line.key().is_some_and(|command| {
-            command == UiCommand::CrashOrRestart || cx.is_elsewhere() && command.changes_cluster()
-        });
+        let names_harmful_key =
+            line.action.script().is_none() && cx.is_elsewhere() && line.action.changes_cluster();
         let is_harmful = line.action == Action::Reset
             || (harms_replicas || names_harmful_key) && cx.showing().is_live();
         if std::mem::take(&mut self.has_strayed) && is_harmful {

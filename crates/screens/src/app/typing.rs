@@ -5,9 +5,9 @@
 
 pub(crate) mod word;
 
+use crate::shell::action::Action;
+use crate::shell::pane_key::PaneKey;
 use std::time::Duration;
-
-use crate::command::UiCommand;
 
 /// The damage that a key does if it was not meant as one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,12 +21,12 @@ pub(crate) enum Risk {
 }
 
 /// A character that has reached the panes.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Stroke {
     pub character: char,
     pub at: Duration,
     /// The command of the key, if it has one.
-    pub command: Option<UiCommand>,
+    pub command: Option<Action>,
     pub risk: Risk,
     /// Whether the name of a command begins with the character.
     pub begins_name: bool,
@@ -36,9 +36,9 @@ pub(crate) struct Stroke {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum StrokeVerdict {
     /// Execute the command of a key.
-    Execute(UiCommand),
+    Execute(Action),
     /// Ask whether the user meant this key.
-    Doubt(char, UiCommand),
+    Doubt(char, Action),
 }
 
 /// The latest strokes.
@@ -48,7 +48,7 @@ pub(crate) struct Typing {
     /// The different letters of the strokes that followed each other without a pause.
     letters: Vec<char>,
     /// The commands of the last strokes, which wait for the next one. All are of one key.
-    waiting: Vec<UiCommand>,
+    waiting: Vec<Action>,
 }
 
 impl Typing {
@@ -60,13 +60,13 @@ impl Typing {
     /// Processes a character that has reached the panes. Returns the verdicts on the keys that have waited,
     /// and on this one unless it waits.
     pub(crate) fn stroke(&mut self, stroke: Stroke) -> (Vec<StrokeVerdict>, Option<StrokeVerdict>) {
-        let Stroke { character, at, command, risk, begins_name } = stroke;
+        let Stroke { character, at, command, risk, begins_name } = stroke.clone();
         let mut verdicts = self.release_due(at);
         let last = self.last.replace(stroke).filter(|last| at <= last.at + GAP);
         if last.is_none() {
             self.letters.clear();
         }
-        match last.filter(|last| last.risk == Risk::Harm && character.is_alphabetic()) {
+        match last.as_ref().filter(|last| last.risk == Risk::Harm && character.is_alphabetic()) {
             Some(last) if last.character == character => {}
             Some(last) => {
                 let doubted = self.waiting.drain(..).next();
@@ -78,7 +78,8 @@ impl Typing {
         let others = self.letters.iter().filter(|other| **other != character).count();
         let ends_word = character == ' ' && others >= 2;
         // A person often moves to a replica, and crashes it at once.
-        let has_moved = last.is_some_and(|last| matches!(last.command, Some(UiCommand::Go(_))));
+        let has_moved =
+            last.is_some_and(|last| matches!(last.command, Some(Action::Pane(PaneKey::Go(_)))));
         let is_doubtful = ends_word || risk == Risk::Harm && others > usize::from(has_moved);
         if character.is_alphabetic() && !self.letters.contains(&character) {
             self.letters.push(character);
@@ -90,7 +91,7 @@ impl Typing {
                 self.waiting.push(command);
                 None
             }
-            _ => command.map(StrokeVerdict::Execute),
+            (command, _) => command.map(StrokeVerdict::Execute),
         };
         (verdicts, own)
     }
@@ -102,7 +103,7 @@ impl Typing {
 
     /// Releases the keys that no other has followed.
     pub(crate) fn release_due(&mut self, now: Duration) -> Vec<StrokeVerdict> {
-        if self.is_waiting() && self.last.is_some_and(|last| now > last.at + GAP) {
+        if self.is_waiting() && self.last.as_ref().is_some_and(|last| now > last.at + GAP) {
             return self.interrupt();
         }
         Vec::new()

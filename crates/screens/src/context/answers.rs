@@ -4,9 +4,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::context::feedback::Severity;
+use crate::context::Severity;
 use crate::text;
-use epaxos_core::control::proposals::Answer;
 use epaxos_core::observe::count::counted;
 
 /// A result of one line.
@@ -36,8 +35,6 @@ pub(crate) struct Answers {
     /// The answers to proposals, the newest first.
     recent: VecDeque<RecentAnswer>,
     has_answered: bool,
-    /// The answers of the live cluster that a front end of lines has yet to print.
-    pub untold: Vec<Answer>,
 }
 
 #[derive(Debug)]

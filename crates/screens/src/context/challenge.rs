@@ -1,17 +1,22 @@
 //! The challenge that the user plays. Its attempt follows from the displayed position, so no way through
 //! the branches can contradict it.
 
-use crate::command::UiCommand;
 use crate::context::playback::Playback;
 use crate::context::selection::Selection;
 use crate::context::settings::MonitorSettings;
 use crate::context::timeline::Timeline;
+use crate::shell::action::Action;
 use crate::shell::action::Onward;
+use crate::shell::action::PastAction;
+use crate::shell::action::PlayerAction;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::PaneKey;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::real_rule::Rescue;
 use epaxos_core::lesson::LessonError;
 use epaxos_core::observe::count::counted;
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::tree::BranchId;
 
 /// A challenge in progress.
@@ -104,34 +109,39 @@ impl ActiveChallenge {
         self.possible.iter().any(|line| line.starts_with(words))
     }
 
-    /// Whether the rules leave no use for a command.
+    /// Whether the rules leave no use for an action.
     pub(crate) fn excludes(
         &self,
-        command: UiCommand,
+        action: &Action,
         timeline: &Timeline,
         selection: &Selection,
         playback: Playback,
     ) -> bool {
-        use UiCommand::{
-            CrashOrRestart, Drop, Duplicate, PauseOrRun, Play, Round, Step, StepAll, Wake,
-        };
+        use PlayerAction::{PauseOrRun, Play, PlayOrStop, Step, Stop};
         let has_next_step = !timeline.is_at_end();
         let replica = selection.replica();
         let is_possible = |verb: &str| self.is_possible(&format!("{verb} {replica}"));
-        match command {
-            Play | PauseOrRun if playback.on => false,
-            Step | Play | PauseOrRun if has_next_step => false,
-            StepAll if has_next_step && self.shows_solution => false,
-            Step | StepAll | Play | PauseOrRun | Round => !self.is_possible("deliver"),
-            UiCommand::Open => selection.focused.previews && self.possible.is_empty(),
-            Drop => !self.is_possible("drop"),
-            Duplicate => !self.is_possible("dup"),
-            Wake => !is_possible("wake"),
-            CrashOrRestart => !is_possible("crash") && !is_possible("restart"),
-            UiCommand::StepBack | UiCommand::Start if self.shows_own_moves() => {
+        match action {
+            Action::Player(Play | Stop | PlayOrStop | PauseOrRun) if playback.on => false,
+            Action::Player(Step | Play | PlayOrStop | PauseOrRun) if has_next_step => false,
+            &Action::STEP_ALL if has_next_step && self.shows_solution => false,
+            Action::Player(Step | Play | PlayOrStop | PauseOrRun)
+            | Action::Cluster(
+                ScriptCommand::Step(_) | ScriptCommand::Round | ScriptCommand::Deliver(_),
+            ) => !self.is_possible("deliver"),
+            Action::Pane(PaneKey::Open) => selection.focused.previews && self.possible.is_empty(),
+            Action::Pane(PaneKey::Drop) => !self.is_possible("drop"),
+            Action::Pane(PaneKey::Duplicate) => !self.is_possible("dup"),
+            Action::Screen(ScreenAction::Wake) => !is_possible("wake"),
+            Action::Screen(ScreenAction::CrashOrRestart) => {
+                !is_possible("crash") && !is_possible("restart")
+            }
+            Action::Past(PastAction::StepBack | PastAction::Start) if self.shows_own_moves() => {
                 self.shown.as_ref().map(Attempt::moves) == Ok(0)
             }
-            UiCommand::Branch | UiCommand::WhatIf => true,
+            Action::Cluster(command) if !command.is_read_only() => {
+                !self.is_possible(command.to_string().split(' ').next().unwrap_or_default())
+            }
             other => other.changes_cluster(),
         }
     }

@@ -10,7 +10,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 
 /// The keys and digests of the stores.
 #[derive(Clone, Debug, Default)]
-pub struct StoreDigests {
+pub(crate) struct StoreDigests {
     keys: Vec<Key>,
     /// The number of switches between clusters before the last update.
     switches: u64,

@@ -8,7 +8,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// The number of held messages.
 #[derive(Clone, Debug, Default)]
-pub struct HeldMessages {
+pub(crate) struct HeldMessages {
     by_receiver: Vec<u64>,
     by_link: BTreeMap<LinkId, u64>,
     /// The version of the view from which the numbers were counted.

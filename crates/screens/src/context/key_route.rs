@@ -1,10 +1,15 @@
 //! Where keys go at the moment. The keyboard and the hints both ask here, so they agree.
 
-use crate::command::{Movement, UiCommand};
 use crate::context::settings::MonitorSettings;
 use crate::input::{KeyCode, KeyEvent};
-use crate::keys::table::{char, ctrl};
+use crate::keys::press::{char, ctrl};
 use crate::keys::{KeyContext, KeyPress};
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 
 /// The part of the screen that has the keys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -39,7 +44,7 @@ pub(crate) const END_OF_INPUT: KeyPress = ctrl('d');
 
 impl KeyRoute {
     /// Returns the command of a key, if the window above the prompt gets it.
-    fn window_command(&self, event: &KeyEvent, settings: &MonitorSettings) -> Option<UiCommand> {
+    fn window_command(&self, event: &KeyEvent, settings: &MonitorSettings) -> Option<Action> {
         let window = self.window?;
         let key = KeyPress::pressed(event)?;
         let command = settings.command(key, &[window.context, KeyContext::Output])?;
@@ -47,7 +52,7 @@ impl KeyRoute {
             KeyCode::PageUp | KeyCode::PageDown | KeyCode::Esc => true,
             _ if self.holder != KeyHolder::EmptyPrompt => false,
             _ if key.is_text() => false,
-            _ => command != UiCommand::Go(Movement::Up) || window.takes_up,
+            _ => command != Action::Pane(PaneKey::Go(Movement::Up)) || window.takes_up,
         };
         takes_it.then_some(command)
     }
@@ -68,7 +73,9 @@ impl KeyRoute {
         let command = |contexts: &[KeyContext]| settings.command(key?, contexts);
         let begins_line = match event.code {
             // The first screen offers this key, and no command begins with it.
-            KeyCode::Char('V') => command(&[KeyContext::Normal]) != Some(UiCommand::Present),
+            KeyCode::Char('V') => {
+                command(&[KeyContext::Normal]) != Some(Action::Screen(ScreenAction::ToggleStage))
+            }
             KeyCode::Char(typed) => typed.is_alphabetic() || ['@', '#'].contains(&typed),
             _ => false,
         };
@@ -78,11 +85,7 @@ impl KeyRoute {
     }
 
     /// Returns the command of a key.
-    pub(crate) fn command(
-        &self,
-        event: &KeyEvent,
-        settings: &MonitorSettings,
-    ) -> Option<UiCommand> {
+    pub(crate) fn command(&self, event: &KeyEvent, settings: &MonitorSettings) -> Option<Action> {
         let key = KeyPress::pressed(event)?;
         if let Some(command) = self.window_command(event, settings) {
             return Some(command);
@@ -103,20 +106,25 @@ impl KeyRoute {
         let of_pane = settings.command(key, &self.panes);
         key.is_text()
             && self.reaches_panes(&key.event(), settings)
-            && settings.command(key, &[KeyContext::Normal]).is_some_and(UiCommand::is_of_player)
-            && !matches!(of_pane, Some(UiCommand::NextPart | UiCommand::PreviousPart))
+            && settings
+                .command(key, &[KeyContext::Normal])
+                .is_some_and(|action| action.is_of_player())
+            && !matches!(
+                of_pane,
+                Some(Action::Course(CourseAction::Next) | Action::Course(CourseAction::Previous))
+            )
     }
 
     /// Returns the command that a key without a binding has in a shell.
-    fn of_readline(&self, key: KeyPress) -> Option<UiCommand> {
+    fn of_readline(&self, key: KeyPress) -> Option<Action> {
         let keys = [
-            (ctrl('p'), UiCommand::HistoryBack),
-            (ctrl('n'), UiCommand::HistoryForward),
-            (ctrl('j'), UiCommand::Enter),
-            (ctrl('m'), UiCommand::Enter),
+            (ctrl('p'), Action::Edit(EditKey::HistoryBack)),
+            (ctrl('n'), Action::Edit(EditKey::HistoryForward)),
+            (ctrl('j'), Action::Edit(EditKey::Enter)),
+            (ctrl('m'), Action::Edit(EditKey::Enter)),
         ];
         match self.holder {
-            KeyHolder::EmptyPrompt if key == END_OF_INPUT => Some(UiCommand::Quit),
+            KeyHolder::EmptyPrompt if key == END_OF_INPUT => Some(Action::Quit),
             KeyHolder::EmptyPrompt | KeyHolder::Other(KeyContext::Prompt) => {
                 keys.into_iter().find_map(|(own, command)| (own == key).then_some(command))
             }
@@ -126,15 +134,16 @@ impl KeyRoute {
 
     /// Returns the keys that execute a command now. At the prompt, the first may be the key that leaves it.
     /// Empty if there are none.
-    pub(crate) fn keys_for(&self, command: UiCommand, settings: &MonitorSettings) -> Vec<KeyPress> {
+    pub(crate) fn keys_for(&self, command: &Action, settings: &MonitorSettings) -> Vec<KeyPress> {
         if let Some(key) = self.key_for(command, settings) {
             return vec![key];
         }
         if !matches!(self.holder, KeyHolder::EmptyPrompt | KeyHolder::Other(KeyContext::Prompt)) {
             return Vec::new();
         }
-        let keys =
-            self.key_for(UiCommand::Back, settings).zip(self.in_panes().key_for(command, settings));
+        let keys = self
+            .key_for(&EditKey::Back.into(), settings)
+            .zip(self.in_panes().key_for(command, settings));
         match keys {
             // The first one closes the window.
             Some((leave, key)) if self.window.is_some() => vec![leave, leave, key],
@@ -149,11 +158,7 @@ impl KeyRoute {
     }
 
     /// Returns the single key that executes a command now.
-    pub(crate) fn key_for(
-        &self,
-        command: UiCommand,
-        settings: &MonitorSettings,
-    ) -> Option<KeyPress> {
+    pub(crate) fn key_for(&self, command: &Action, settings: &MonitorSettings) -> Option<KeyPress> {
         let keys = self.all_keys_for(command, settings).into_iter();
         // The documents begin each command with a colon, and not every keyboard has function keys.
         keys.min_by_key(|key| (*key != char(':'), matches!(key.event().code, KeyCode::F(_))))
@@ -162,7 +167,7 @@ impl KeyRoute {
     /// Returns each key that executes a command now.
     pub(crate) fn all_keys_for(
         &self,
-        command: UiCommand,
+        command: &Action,
         settings: &MonitorSettings,
     ) -> Vec<KeyPress> {
         let own = match self.holder {
@@ -173,9 +178,9 @@ impl KeyRoute {
         let window = self.window.map(|window| window.context);
         let contexts = window.iter().chain(&own).chain(&self.panes).chain([&KeyContext::Always]);
         let binding_in = |context: &KeyContext| {
-            settings.keys.of(*context).find(|binding| binding.command == command)
+            settings.keys.of(*context).find(|binding| binding.action == *command)
         };
         let keys = contexts.filter_map(binding_in).flat_map(|binding| binding.keys.iter().copied());
-        keys.filter(|key| self.command(&key.event(), settings) == Some(command)).collect()
+        keys.filter(|key| self.command(&key.event(), settings).as_ref() == Some(command)).collect()
     }
 }

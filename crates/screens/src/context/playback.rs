@@ -74,4 +74,15 @@ impl Playback {
     pub fn rate(self) -> &'static str {
         RATES[self.rate].1
     }
+
+    /// Returns the time of the first tick after `tick` that the playback needs.
+    pub(crate) fn next_tick(self, tick: Duration) -> Option<Duration> {
+        let interval = self.interval();
+        self.on.then(|| match self.last {
+            None => tick + interval / 10,
+            Some(last) if last + interval > tick => last + interval,
+            // The step is overdue, and waits for the one before it.
+            Some(_) => tick + interval,
+        })
+    }
 }

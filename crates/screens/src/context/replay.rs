@@ -117,6 +117,16 @@ impl Replay {
             time_word(Duration::from_millis(u64::try_from(wait.as_millis()).unwrap_or(0) + 1));
         Some(format!("{replica} waits for its timer {timer}; sleep {wait} fires it"))
     }
+
+    /// Forgets the commands that the branch has not finished, and describes the one that was running.
+    pub(super) fn drop_commands(&mut self) -> Option<String> {
+        let requests = &mut self.observed.requests;
+        let running = requests.running();
+        requests.pending.clear();
+        requests.preview = Default::default();
+        self.service = Service::default().with_burst_max(BURST_MAX);
+        running
+    }
 }
 
 /// The most commands of a burst or a sleep in a branch. The screen thread processes all of them.

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use crate::context::Severity;
 use crate::context::addressees::Addressees;
 use crate::context::doubts::Doubt;
-use crate::context::feedback::Severity;
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
 use epaxos_core::control::proposals::{Answer, Proposal};

@@ -148,7 +148,7 @@ impl Selection {
     }
 
     /// Changes to the knowledge of the next replica, and after the last one to that of all.
-    pub(super) fn next_observer(&mut self, view: &View) {
+    pub(crate) fn next_observer(&mut self, view: &View) {
         self.observer = view.ids().nth(self.observer.map_or(0, |observer| observer.index() + 1));
     }
 

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
+use crate::shell::action::Action;
 use crate::shell::front_end::FrontEnd;
 use crate::theme::Theme;
+use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
+use epaxos_core::timeline::tree::RunTree;
 
 /// The settings of the monitor. They survive everything that the user does with the cluster.
 #[derive(Clone, Debug)]
@@ -25,20 +27,12 @@ pub struct MonitorSettings {
     pub ascii: bool,
     /// Whether the monitor receives mouse events.
     pub mouse: bool,
-    /// Whether processes on other hosts may connect to the replicas without a certificate.
-    pub insecure: bool,
-    /// Whether the replicas of this process store their state in a data folder.
-    pub has_data: bool,
-    /// Whether options such as `--record` write the run of the live cluster to files.
-    pub has_outputs: bool,
     /// Whether the front end performs the effects that start a cluster.
     pub starts_clusters: bool,
-    /// The cluster on the screen.
-    pub cluster: ShownCluster,
+    /// Repeats a run on a new cluster with gRPC, and returns the result as a sentence. It may block.
+    pub rerun: fn(&RunTree) -> Result<String, String>,
     /// Whether the monitor is in presentation mode.
     pub presenting: bool,
-    /// Whether the monitor teaches lessons.
-    pub has_lessons: bool,
     /// The progress in each lesson, by its title.
     pub lessons: BTreeMap<String, LessonProgress>,
     /// Whether the monitor saves its run when it ends.
@@ -68,18 +62,6 @@ pub struct LessonProgress {
     pub score: Option<usize>,
 }
 
-/// Where the replicas on the screen run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ShownCluster {
-    /// In this process. They end with the monitor.
-    #[default]
-    Own,
-    /// In other processes. They continue without the monitor.
-    Attached,
-    /// In other processes, and this monitor cannot change anything.
-    ReadOnly,
-}
-
 impl MonitorSettings {
     /// Creates the settings with a theme and key bindings.
     pub fn new(theme: Theme, keys: KeyBindings) -> Self {
@@ -89,13 +71,9 @@ impl MonitorSettings {
             keyboard: Keyboard::default(),
             ascii: false,
             mouse: true,
-            insecure: false,
-            has_data: false,
-            has_outputs: false,
             starts_clusters: false,
-            cluster: ShownCluster::default(),
+            rerun: |_run| Err("this program cannot start another cluster".to_owned()),
             presenting: false,
-            has_lessons: false,
             lessons: BTreeMap::new(),
             saves_runs: false,
             front_end: FrontEnd::Headless,
@@ -107,7 +85,7 @@ impl MonitorSettings {
 
     /// Creates the settings of a web page. It leaves function keys and Ctrl with a letter to the browser.
     pub fn in_browser(theme: Theme, keys: KeyBindings) -> Self {
-        let keys = keys.for_browser(|command| FrontEnd::Page.offers_key(command));
+        let keys = keys.for_browser(|action| FrontEnd::Page.performs(action));
         Self { starts_clusters: true, front_end: FrontEnd::Page, ..Self::new(theme, keys) }
     }
 
@@ -120,31 +98,34 @@ impl MonitorSettings {
         index.or_else(|| find_lesson(&word.to_ascii_lowercase()))
     }
 
-    /// Returns the settings for another cluster in this process, without those that describe this one.
-    pub(crate) fn for_other_cluster(&self) -> Self {
-        let (insecure, has_data, has_outputs, has_lessons) = Default::default();
-        let cluster = ShownCluster::Own;
-        Self { insecure, has_data, has_outputs, cluster, has_lessons, ..self.clone() }
-    }
-
-    /// Takes over the choices of the user, and keeps what describes this cluster.
-    pub(crate) fn adopt(&mut self, other: &Self) {
-        let Self { insecure, has_data, has_outputs, cluster, has_lessons, .. } = *self;
-        *self = Self { insecure, has_data, has_outputs, cluster, has_lessons, ..other.clone() };
-    }
-
     /// Returns the command of a key in the first of `contexts` that binds it. On a keyboard with
     /// another script, the position of the key counts, not the character.
-    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
+    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<Action> {
         let english = || key.in_english(&self.keyboard);
         let bound = self.keys.command(key, contexts);
         bound.or_else(|| self.keys.command(english()?, contexts))
+    }
+
+    /// Returns the name of the challenge that a word means, in capital or small letters.
+    pub fn find_challenge(&self, word: &str) -> Option<&str> {
+        let listed = &self.own_challenges;
+        let own = position_of(listed, word).map(|index| listed[index].0.as_str());
+        let mut built_in = CHALLENGES.iter().map(|source| source.name);
+        own.or_else(|| built_in.find(|name| name.eq_ignore_ascii_case(word)))
+    }
+
+    /// Adds a challenge from a file, in place of an earlier one with the same name.
+    pub fn add_challenge(&mut self, name: String, challenge: Challenge) {
+        match self.own_challenges.iter_mut().find(|(own, _)| *own == name) {
+            Some((_, earlier)) => *earlier = challenge,
+            None => self.own_challenges.push((name, challenge)),
+        }
     }
 }
 
 /// Finds a lesson or a challenge from a file by its name, or by that of the file. Case and signs matter only
 /// if several names differ in nothing else.
-pub(crate) fn position_of<T>(named: &[(String, T)], word: &str) -> Option<usize> {
+fn position_of<T>(named: &[(String, T)], word: &str) -> Option<usize> {
     let stem = word.rsplit_once('.').map_or(word, |(stem, _)| stem);
     let find = |word: &str, sign: &str| {
         let form =

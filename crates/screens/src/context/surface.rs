@@ -10,6 +10,8 @@ use ratatui::layout::Rect;
 pub struct Surface {
     /// The area of the terminal.
     pub area: Rect,
+    /// Whether the user types, or reads a window, so that another branch must not take the screen.
+    pub(crate) is_user_busy: bool,
     /// Where keys go, for the hints.
     pub(crate) key_route: KeyRoute,
     /// The hints of the frame that is being drawn.

@@ -6,7 +6,7 @@ use crate::context::answers::Source;
 use crate::context::lesson_step::{Quiz, StepFilm};
 use crate::context::observed::{Observed, Origin};
 use crate::context::replay::Covered;
-use crate::shell::timeline_command::Destination;
+use crate::shell::action::Destination;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::proposals::Answer;
 use epaxos_core::control::request::Report;
@@ -325,6 +325,11 @@ impl Timeline {
         if let Some(film) = &mut self.film {
             film.follow(at);
         }
+    }
+
+    /// Whether the displayed branch has commands left to execute.
+    pub(crate) fn is_branch_busy(&self) -> bool {
+        self.replay.as_ref().is_some_and(|replay| replay.service.is_busy())
     }
 }
 

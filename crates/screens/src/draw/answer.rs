@@ -3,9 +3,12 @@
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::offer::Offer;
+use crate::shell::action::Action;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use epaxos_core::explain::answer::Answer;
 
@@ -35,15 +38,19 @@ pub(crate) fn lines(
 pub(crate) fn offers(
     cx: &Context,
     answer: Option<&Answer>,
-    offer: impl Fn(UiCommand, &str) -> Offer,
+    offer: impl Fn(Action, &str) -> Offer,
 ) -> Vec<Offer> {
     let clause = answer.and_then(|answer| answer.clauses.get(cx.questions.clause));
     let question = cx.questions.question;
     let count = cx.suggested_questions().len();
     let ways = [
-        (clause.is_some_and(|it| it.link.is_some()), UiCommand::FollowLink, "evidence"),
-        (question > 0, UiCommand::Go(Movement::Left), "previous"),
-        (question + 1 < count, UiCommand::Go(Movement::Right), "next question"),
+        (
+            clause.is_some_and(|it| it.link.is_some()),
+            Action::Screen(ScreenAction::FollowLink),
+            "evidence",
+        ),
+        (question > 0, Action::Pane(PaneKey::Go(Movement::Left)), "previous"),
+        (question + 1 < count, Action::Pane(PaneKey::Go(Movement::Right)), "next question"),
     ];
     let open = ways.into_iter().filter(|(is_open, ..)| *is_open);
     open.map(|(_, command, label)| offer(command, label)).collect()

@@ -2,7 +2,7 @@
 
 use crate::context::lesson_step::Quiz;
 use crate::context::player::Ahead;
-use crate::context::{Context, ShownCluster, reach};
+use crate::context::{Context, reach};
 use crate::offer::Offer;
 use crate::text::{self, listed};
 use epaxos_core::observe::epochs::MemberState;
@@ -67,7 +67,7 @@ fn stopped_timer(cx: &Context) -> Option<Fault> {
 fn lacks_overlap(cx: &Context) -> bool {
     let view = cx.view();
     view.load.is_some_and(|load| load.conflict > 0)
-        && cx.settings.cluster == ShownCluster::Own
+        && !cx.kind.is_attached()
         && !cx.is_stepping()
         && !view.conditions.delays_any()
         && view.replicas.iter().all(|replica| replica.counters.slows == 0)

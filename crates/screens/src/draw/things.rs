@@ -1,11 +1,12 @@
 //! What the selected replica, message or link offers, and what a person can try next.
 
-use crate::command::UiCommand;
 use crate::context::{Context, reach};
 use crate::draw::values::{self, KEY};
 use crate::draw::{situation, welcome};
 use crate::glyphs;
 use crate::offer::{Offer, Thing};
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::PaneKey;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
@@ -16,16 +17,16 @@ pub(crate) fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
         Thing::Link(_) if cx.challenge_in_force().is_some() => Default::default(),
         Thing::Replica(id) => (id.to_string(), of_replica(id, cx)),
         Thing::Input(PendingInput::Wake(id)) => {
-            (id.to_string(), vec![cx.offer(UiCommand::Open, "fire the timer")])
+            (id.to_string(), vec![cx.offer(PaneKey::Open, "fire the timer")])
         }
         Thing::Input(PendingInput::Deliver(id)) => {
             let mut offers = vec![
-                cx.offer(UiCommand::Open, "deliver"),
-                cx.offer(UiCommand::Drop, "drop"),
-                cx.offer(UiCommand::Duplicate, "duplicate"),
+                cx.offer(PaneKey::Open, "deliver"),
+                cx.offer(PaneKey::Drop, "drop"),
+                cx.offer(PaneKey::Duplicate, "duplicate"),
                 Offer::typed("why", [format!("why {id}")]),
             ];
-            offers.retain(|offer| offer.command().is_none_or(|own| !cx.challenge_excludes(own)));
+            offers.retain(|offer| offer.command().is_none_or(|own| cx.allows(own)));
             (id.to_string(), offers)
         }
         Thing::Link(link) => (format!("link {} {}", link.from, link.to), of_link(link, cx)),
@@ -44,17 +45,17 @@ fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
         return Vec::new();
     }
     if !replica.up {
-        return vec![cx.offer(UiCommand::CrashOrRestart, "restart")];
+        return vec![cx.offer(ScreenAction::CrashOrRestart, "restart")];
     }
     let has_timer = replica.timer.is_some() && (cx.view().load.is_none() || cx.is_stepping());
-    let mut offers = Vec::from_iter(has_timer.then(|| cx.offer(UiCommand::Wake, "fire timer")));
+    let mut offers = Vec::from_iter(has_timer.then(|| cx.offer(ScreenAction::Wake, "fire timer")));
     if replica.serves(id) {
         let value = values::next(cx.view());
         offers.push(Offer::typed("write", [format!("put {KEY} {value} @{id}")]));
         offers.push(Offer::typed("read", [format!("get {KEY} @{id}")]));
         offers.extend(conflict(id, value, cx));
     }
-    offers.push(cx.offer(UiCommand::CrashOrRestart, "crash"));
+    offers.push(cx.offer(ScreenAction::CrashOrRestart, "crash"));
     offers
 }
 
@@ -86,7 +87,7 @@ fn of_link(link: LinkId, cx: &Context) -> Vec<Offer> {
 
 /// Returns what a person can try next, the most important step first.
 pub(crate) fn next_steps(cx: &Context) -> Vec<Offer> {
-    if cx.settings.has_lessons {
+    if cx.kind.is_course() {
         return Vec::new();
     }
     let suggest = |line: &str| Offer::typed(format!("{} {line}", glyphs::TO), [line.to_owned()]);
@@ -108,7 +109,9 @@ pub(crate) fn next_steps(cx: &Context) -> Vec<Offer> {
     // A terminal has these on its first screen. A web page needs them as buttons.
     if cx.front_end().is_in_browser() {
         steps.push(suggest("learn"));
-        steps.extend((!cx.settings.presenting).then(|| cx.offer(UiCommand::Present, "stage")));
+        steps.extend(
+            (!cx.settings.presenting).then(|| cx.offer(ScreenAction::ToggleStage, "stage")),
+        );
     }
     steps
 }

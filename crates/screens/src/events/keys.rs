@@ -3,25 +3,33 @@
 use std::time::Duration;
 
 use crate::app::guard::BeforeLetter;
+use crate::app::performing::keep_keys;
 use crate::app::typing::word::{Names, Word};
 use crate::app::typing::{Risk, Stroke, StrokeVerdict, Typing};
 use crate::app::{App, Mode};
-use crate::command::UiCommand;
+use crate::context::Navigation;
+use crate::context::course::active::ActiveLesson;
 use crate::context::key_route::KeyHolder;
 use crate::context::{MonitorSettings, Severity};
 use crate::ids::Screen;
 use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use crate::keys::KeyPress;
 use crate::overlay::Overlay;
-use crate::panes::lesson::active::ActiveLesson;
 use crate::prompt::editing::Edit;
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::PastAction;
+use crate::shell::action::PlayerAction;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::PaneKey;
 
 pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {
         return;
     }
-    let event = with_english_shortcut(event, &app.context.settings);
-    app.clicked = None;
+    let event = with_english_shortcut(event, &app.monitor.context.settings);
+    app.pointer.clicked = None;
     app.guard.asked_about_click = None;
     if is_escape_and_key(app, event) {
         on_key(app, KeyEvent::new(KeyCode::Esc, KeyModifiers::NONE));
@@ -33,9 +41,8 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
         app.guard.has_strayed = false;
         return app.overwrite_line("", 0);
     }
-    if cancels && app.context.can_cancel() {
-        let result = app.cancel();
-        return app.context.notify_error(result);
+    if cancels && app.monitor.context.can_cancel() {
+        return app.execute(Action::Cancel);
     }
     // No command begins with a sign of the player, so after a refused line it acts as a key.
     if app.prompt.is_selected()
@@ -45,9 +52,9 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
         app.prompt.clear();
     }
     let is_plain = !event.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
-    match (event.code, app.context.clock) {
+    match (event.code, app.monitor.context.clock) {
         (KeyCode::Char(character), Some(now))
-            if is_plain && app.context.front_end().guards_keys() =>
+            if is_plain && app.monitor.context.front_end().guards_keys() =>
         {
             on_character(app, character, now);
         }
@@ -83,9 +90,12 @@ fn press(app: &mut App, event: KeyEvent) {
     }
 }
 
-fn execute(app: &mut App, command: UiCommand) {
-    app.close_window_for(command);
-    app.execute(command);
+fn execute(app: &mut App, action: Action) {
+    app.close_window_for(&action);
+    // A held key repeats. The same line is typed only once.
+    if action != Action::STEP_ALL || !app.monitor.context.waits_for_release(Action::STEP_ALL) {
+        app.execute(action);
+    }
 }
 
 /// Processes a character of a person, who may mean it as a key or as text.
@@ -104,14 +114,14 @@ fn on_character(app: &mut App, character: char, at: Duration) {
             return;
         }
     }
-    if !app.key_route().is_key(&event, &app.context.settings) {
+    if !app.key_route().is_key(&event, &app.monitor.context.settings) {
         press(app, event);
         return return_taken_letter(app);
     }
     app.guard.taken_letter = app.is_at_empty_prompt().then_some(character);
     let begins_name = Names::All.begin_with(character.encode_utf8(&mut [0; 4]));
     let command = bound_command(app, &event);
-    let risk = command.map_or(Risk::None, |command| risk(app, command));
+    let risk = command.as_ref().map_or(Risk::None, |command| risk(app, command));
     let stroke = Stroke { character, at, command, risk, begins_name };
     let (earlier, own) = app.guard.typing.stroke(stroke);
     follow(app, earlier);
@@ -134,30 +144,31 @@ fn return_taken_letter(app: &mut App) {
 
 /// The keys of a lesson or a challenge follow each other in any order, so two of them prove nothing.
 fn is_key_of_lesson(app: &App, event: &KeyEvent) -> bool {
-    let command = app.key_route().command(event, &app.context.settings);
-    app.screens.shown == Screen::Lesson && command.is_some_and(|command| app.can_execute(command))
+    let command = app.key_route().command(event, &app.monitor.context.settings);
+    app.screens.shown == Screen::Lesson && command.is_some_and(|command| app.allows(&command))
 }
 
 fn before_letter(app: &App) -> Box<BeforeLetter> {
     Box::new(BeforeLetter {
-        viewpoint: app.context.viewpoint(),
+        viewpoint: app.monitor.context.viewpoint(),
         screens: app.screens.save(),
         window: app.overlay.clone(),
-        progress: app.context.settings.lessons.clone(),
+        progress: app.monitor.context.settings.lessons.clone(),
         draft: app.prompt.text().to_owned(),
-        was_film_playing: app.context.is_film_playing(),
+        was_film_playing: app.monitor.context.is_film_playing(),
     })
 }
 
 /// Takes back the first letter of a text, and puts the text at the prompt.
 fn continue_at_prompt(app: &mut App, text: &str) {
     if let Some(before) = app.guard.before.take() {
-        app.screens.restore(before.screens, &mut app.context);
-        app.context.return_to(before.viewpoint);
+        app.monitor.context.return_to(before.viewpoint);
+        app.monitor.context.feedback.navigation.retain(|to| *to != Navigation::TextStart);
+        app.screens.restore(before.screens);
         if before.was_film_playing {
-            app.context.finish_film();
+            app.monitor.context.finish_film();
         }
-        app.context.settings.lessons = before.progress;
+        app.monitor.context.settings.lessons = before.progress;
         app.overlay = before.window;
         app.prompt.set(&before.draft);
     }
@@ -186,7 +197,7 @@ pub(super) fn interrupt(app: &mut App) {
 
 /// Executes the keys that have waited long enough.
 pub(super) fn release_due(app: &mut App) {
-    let Some(now) = app.context.clock else { return };
+    let Some(now) = app.monitor.context.clock else { return };
     match app.guard.word {
         Some(word) if word.has_ended(now) => end_word(app),
         Some(Word { held: Some(_), .. }) => return,
@@ -209,34 +220,35 @@ fn is_escape_and_key(app: &App, event: KeyEvent) -> bool {
 }
 
 /// Returns the command of a key.
-fn bound_command(app: &mut App, event: &KeyEvent) -> Option<UiCommand> {
+fn bound_command(app: &mut App, event: &KeyEvent) -> Option<Action> {
     let route = app.key_route();
-    let bound = route.command(event, &app.context.settings);
-    if let (None, KeyCode::Char(typed), KeyHolder::Panes) = (bound, event.code, route.holder) {
-        app.context.explain_keyboard(typed);
+    let bound = route.command(event, &app.monitor.context.settings);
+    if let (None, KeyCode::Char(typed), KeyHolder::Panes) = (&bound, event.code, route.holder) {
+        app.monitor.context.explain_keyboard(typed);
     }
-    let is_step = bound == Some(UiCommand::Enter) && app.is_at_empty_prompt();
-    if !is_step && !matches!(bound, Some(UiCommand::Step | UiCommand::StepAll)) {
-        app.context.playback.release_step_key();
+    let is_step = bound == Some(Action::Edit(EditKey::Enter)) && app.is_at_empty_prompt();
+    if !is_step && !matches!(&bound, Some(Action::Player(PlayerAction::Step) | Action::STEP_ALL)) {
+        app.monitor.context.playback.release_step_key();
     }
     bound
 }
 
-fn risk(app: &App, command: UiCommand) -> Risk {
-    let cx = &app.context;
-    let steps = matches!(command, UiCommand::StepAll | UiCommand::Play | UiCommand::PauseOrRun);
-    let starts_lesson =
-        app.screens.panes.lesson.shown_lesson().is_none_or(ActiveLesson::is_complete);
-    match command {
-        UiCommand::Quit | UiCommand::Branch => Risk::Harm,
+fn risk(app: &App, action: &Action) -> Risk {
+    let cx = &app.monitor.context;
+    let steps = matches!(action, &Action::STEP_ALL | Action::Player(_));
+    let starts_lesson = cx.lesson().is_none_or(ActiveLesson::is_complete);
+    match action {
+        Action::Quit | Action::Past(PastAction::Branch(_)) => Risk::Harm,
         // People hold this key down, so it cannot wait.
-        UiCommand::Step => Risk::None,
-        UiCommand::PauseOrRun if cx.has_next_step() => Risk::None,
-        UiCommand::Answer(_) | UiCommand::Mouse | UiCommand::LogWidget(_) => Risk::Change,
-        UiCommand::NextPart if starts_lesson => Risk::Change,
-        _ if !command.changes_cluster() => Risk::None,
-        _ if !app.can_execute(command) => Risk::Change,
-        UiCommand::CrashOrRestart => Risk::Harm,
+        Action::Player(PlayerAction::Step) => Risk::None,
+        Action::Player(PlayerAction::PauseOrRun) if cx.has_next_step() => Risk::None,
+        Action::Course(CourseAction::Answer(_))
+        | Action::Screen(ScreenAction::Mouse)
+        | Action::Pane(PaneKey::LogWidget(_)) => Risk::Change,
+        Action::Course(CourseAction::Next) if starts_lesson => Risk::Change,
+        _ if !action.changes_cluster() => Risk::None,
+        _ if !app.allows(action) => Risk::Change,
+        Action::Screen(ScreenAction::CrashOrRestart) => Risk::Harm,
         _ if !steps && cx.timeline.change_starts_branch() => Risk::Harm,
         _ => Risk::Change,
     }
@@ -245,25 +257,27 @@ fn risk(app: &App, command: UiCommand) -> Risk {
 fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
     for verdict in verdicts {
         let asked = app.guard.asked.take();
-        if verdict == StrokeVerdict::Execute(UiCommand::Quit) {
-            app.leave_lessons();
+        if verdict == StrokeVerdict::Execute(Action::Quit) {
+            app.monitor.show_home();
+            keep_keys(app);
         }
         match verdict {
-            StrokeVerdict::Execute(UiCommand::Quit) if app.context.is_elsewhere() => {
-                app.context.leave_after_question();
+            StrokeVerdict::Execute(Action::Quit) if app.monitor.context.is_elsewhere() => {
+                quit_after_question(app)
             }
             StrokeVerdict::Execute(command) => {
-                let risk = risk(app, command);
+                let risk = risk(app, &command);
                 // An answer waits only so that its verdict stays hidden. It can be taken back.
-                if risk != Risk::None && !matches!(command, UiCommand::Answer(_)) {
+                if risk != Risk::None && !matches!(command, Action::Course(CourseAction::Answer(_)))
+                {
                     app.guard.before = None;
                 }
-                let is_doubtful = app.context.is_elsewhere() && risk == Risk::Harm;
-                if is_doubtful && asked != Some(command) {
+                let is_doubtful = app.monitor.context.is_elsewhere() && risk == Risk::Harm;
+                if is_doubtful && asked.as_ref() != Some(&command) {
                     ask(app, command, "the cluster runs in other processes");
                 } else {
-                    if is_doubtful && command == UiCommand::CrashOrRestart {
-                        app.context.give_consent();
+                    if is_doubtful && command == Action::Screen(ScreenAction::CrashOrRestart) {
+                        app.monitor.context.give_consent();
                     }
                     execute(app, command);
                 }
@@ -276,14 +290,26 @@ fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
     }
 }
 
-fn ask(app: &mut App, command: UiCommand, reason: &str) {
-    let cx = &app.context;
+fn ask(app: &mut App, command: Action, reason: &str) {
+    let cx = &app.monitor.context;
     let effect = match command {
-        UiCommand::Quit => "quit".to_owned(),
-        UiCommand::CrashOrRestart => cx.selection.crash_or_restart(cx.view()).to_string(),
-        UiCommand::PauseOrRun => "pause or run".to_owned(),
+        Action::Quit => "quit".to_owned(),
+        Action::Screen(ScreenAction::CrashOrRestart) => {
+            cx.selection.crash_or_restart(cx.view()).to_string()
+        }
+        Action::Player(PlayerAction::PauseOrRun) => "pause or run".to_owned(),
         _ => "start a branch".to_owned(),
     };
     app.guard.asked = Some(command);
-    app.context.notify(format!("{reason}; press the key again to {effect}"), Severity::Bad);
+    app.monitor.context.notify(format!("{reason}; press the key again to {effect}"), Severity::Bad);
+}
+
+/// Quits at the second key, since one letter is too little to leave a cluster in other processes.
+fn quit_after_question(app: &mut App) {
+    if app.monitor.asks_about(&Action::Quit) {
+        return execute(app, Action::Quit);
+    }
+    let fate =
+        if app.monitor.context.view().config.external { "end with" } else { "continue without" };
+    app.monitor.ask(Action::Quit, format!("the replicas {fate} the monitor; quit again to leave"));
 }

@@ -3,7 +3,6 @@
 use ratatui::layout::Position;
 
 use crate::app::{App, Mode};
-use crate::command::{Movement, UiCommand};
 use crate::context::{Navigation, Severity};
 use crate::ids::PaneId;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
@@ -12,6 +11,12 @@ use crate::overlay::WindowClick;
 use crate::panes::charts;
 use crate::render::{offer_at, player, timeline};
 use crate::screen_event::ScreenEvent;
+use crate::shell::action::Action;
+use crate::shell::action::PastAction;
+use crate::shell::action::PlayerAction;
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 
 /// Returns the offer under the pointer, if the event is a click.
 pub(super) fn clicked_offer(app: &App, event: &ScreenEvent) -> Option<Offer> {
@@ -23,17 +28,20 @@ pub(super) fn clicked_offer(app: &App, event: &ScreenEvent) -> Option<Offer> {
 pub(super) fn on_mouse(app: &mut App, event: MouseEvent, offer: Option<Offer>) {
     let at = Position::new(event.column, event.row);
     if event.kind == MouseEventKind::Down(MouseButton::Left) {
-        app.is_drag_over_text = !app.screens.layout(&app.context).timeline.contains(at);
+        app.pointer.is_drag_over_text =
+            !app.screens.layout(&app.monitor.context).timeline.contains(at);
     }
     if let Some(offer) = offer {
-        app.clicked = None;
+        app.pointer.clicked = None;
         return app.accept(&offer);
     }
     match event.kind {
         MouseEventKind::ScrollUp => scroll(app, at, Movement::Up),
         MouseEventKind::ScrollDown => scroll(app, at, Movement::Down),
         MouseEventKind::Down(MouseButton::Left) => click(app, at),
-        MouseEventKind::Drag(MouseButton::Left) if app.is_drag_over_text => explain_selection(app),
+        MouseEventKind::Drag(MouseButton::Left) if app.pointer.is_drag_over_text => {
+            explain_selection(app)
+        }
         MouseEventKind::Drag(MouseButton::Left) if app.overlay.is_none() => {
             seek_at(app, at);
         }
@@ -43,12 +51,13 @@ pub(super) fn on_mouse(app: &mut App, event: MouseEvent, offer: Option<Offer>) {
 
 /// Says once how to select text. A terminal cannot do that while the monitor receives the mouse.
 fn explain_selection(app: &mut App) {
-    if app.context.front_end().is_in_browser()
-        || std::mem::replace(&mut app.has_explained_selection, true)
+    if app.monitor.context.front_end().is_in_browser()
+        || std::mem::replace(&mut app.pointer.has_explained_selection, true)
     {
         return;
     }
-    app.add_tip(if app.overlay.is_some() && app.can_execute(UiCommand::Copy) {
+    let can_copy = app.overlay.is_some() && app.text_to_copy().is_some();
+    app.monitor.add_tip(if can_copy {
         "to select text, hold Shift or type mouse; copy copies the whole answer"
     } else {
         "to select text, hold Shift or type mouse"
@@ -57,7 +66,7 @@ fn explain_selection(app: &mut App) {
 
 /// Goes to the position of a click on the timeline. Returns whether the click is on it.
 fn seek_at(app: &mut App, at: Position) -> bool {
-    let cx = &mut app.context;
+    let cx = &mut app.monitor.context;
     let Some(step) = timeline::place_at(cx, at, player::track(app.screens.layout(cx).timeline, cx))
     else {
         return false;
@@ -68,7 +77,7 @@ fn seek_at(app: &mut App, at: Position) -> bool {
 
 /// Goes to the position after this many steps, and shows the command that does the same.
 fn seek(app: &mut App, step: u64) {
-    let cx = &mut app.context;
+    let cx = &mut app.monitor.context;
     let (branch, _) = cx.timeline.position();
     if let Some(ended) = cx.timeline.branch().ended
         && step > cx.timeline.branch().len()
@@ -77,37 +86,42 @@ fn seek(app: &mut App, step: u64) {
     }
     cx.go_to_and_report(branch, step);
     let destination = step.checked_sub(1).map_or("start".to_owned(), |last| format!("#{last}"));
-    app.echoed = Some(format!("goto {destination}"));
+    app.pointer.echoed = Some(format!("goto {destination}"));
 }
 
 fn scroll(app: &mut App, at: Position, to: Movement) {
     if app.overlay.is_none() {
-        if app.screens.layout(&app.context).timeline.contains(at) {
-            let command = if to == Movement::Up { UiCommand::StepBack } else { UiCommand::Step };
+        if app.screens.layout(&app.monitor.context).timeline.contains(at) {
+            let command = if to == Movement::Up {
+                Action::Past(PastAction::StepBack)
+            } else {
+                Action::Player(PlayerAction::Step)
+            };
             // The wheel never steps the live cluster.
-            let is_replay = command == UiCommand::StepBack || app.context.has_next_step();
-            if is_replay && app.can_execute(command) {
+            let is_replay = command == Action::Past(PastAction::StepBack)
+                || app.monitor.context.has_next_step();
+            if is_replay && app.allows(&command) {
                 app.execute(command);
             }
             return;
         }
-        if app.screens.focus_at(at, &app.context).is_none() {
+        if app.screens.focus_at(at, &app.monitor.context).is_none() {
             return;
         }
     }
     for _ in 0..WHEEL_ROWS {
-        app.execute(UiCommand::Go(to));
+        app.execute(PaneKey::Go(to));
     }
 }
 
 /// Selects what is at this position. A second click on the same item opens it.
 fn click(app: &mut App, at: Position) {
     app.guard.asked_about_click = None;
-    let cx = &mut app.context;
+    let cx = &mut app.monitor.context;
     if let Some(overlay) = &mut app.overlay {
         return match overlay.click(at, cx) {
             WindowClick::Close => app.overlay = None,
-            WindowClick::Choose => app.execute(UiCommand::Enter),
+            WindowClick::Choose => app.execute(EditKey::Enter),
             WindowClick::Ignore => {}
         };
     }
@@ -121,28 +135,28 @@ fn click(app: &mut App, at: Position) {
     if layout.timeline.contains(at) {
         seek_at(app, at);
     } else if app.screens.click_title(at, cx) {
-        app.clicked = None;
+        app.pointer.clicked = None;
     } else if let Some(area) = layout.pane(PaneId::Charts)
         && let Some(step) = charts::position_at(at, area, cx)
     {
         seek(app, step);
     } else if let Some(pane) = layout.pane_at(at) {
         app.point_at_panes();
-        let item = app.screens.click(at, &mut app.context);
+        let item = app.screens.click(at, &mut app.monitor.context);
         // A whole column of the logs stands for its replica.
         let is_on_log = pane == PaneId::Logs && layout.place(pane, pane).rows(0).contains(at);
         if (item.is_some() || is_on_log)
             && let Some(Thing::Replica(id)) =
-                app.screens.panes.get(pane).selected_thing(&app.context)
-            && app.context.view().replica(id).serves(id)
+                app.screens.panes.get(pane).selected_thing(&app.monitor.context)
+            && app.monitor.context.view().replica(id).serves(id)
         {
-            app.context.selection.target = id;
+            app.monitor.context.selection.target = id;
         }
         // A click beside all items separates two clicks on the same item.
-        let last = std::mem::replace(&mut app.clicked, item);
+        let last = std::mem::replace(&mut app.pointer.clicked, item);
         if item.is_some() && item == last {
-            app.clicked = None;
-            app.execute(UiCommand::Open);
+            app.pointer.clicked = None;
+            app.execute(PaneKey::Open);
         }
         app.echo_submitted();
     }

@@ -3,7 +3,6 @@
 //! changes the app, and returns its effects.
 
 use crate::app::{App, Mode};
-use crate::command::{Movement, UiCommand};
 use crate::context::Navigation;
 use crate::ids::{PaneId, Screen};
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
@@ -12,14 +11,19 @@ use crate::outline::Region;
 use crate::overlay::Overlay;
 use crate::prompt::Prompt;
 use crate::screen_event::ScreenEvent;
+use crate::shell::action::Action;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 
 impl App {
     /// Performs an offer of a region. The demo goes on if the offer belongs to the player, or to a window.
     pub fn press(&mut self, region: Region, offer: &Offer) {
-        if self.context.is_in_demo()
+        if self.monitor.context.is_in_demo()
             && let Some(control) = offer.command().filter(|command| command.is_of_player())
         {
-            return self.context.steer_demo(control);
+            return self.steer_demo(control.clone());
         }
         if !matches!(region, Region::Playback | Region::Window) {
             self.interrupt();
@@ -30,9 +34,9 @@ impl App {
         if region == Region::Lesson {
             self.focus(region);
         }
-        self.clicked = None;
-        self.context.playback.release_step_key();
-        self.context.feedback.submitted.clear();
+        self.pointer.clicked = None;
+        self.monitor.context.playback.release_step_key();
+        self.monitor.context.feedback.submitted.clear();
         self.accept(offer);
         // The window of a button gets the focus, so that a screen reader reads it.
         if region != Region::Window && matches!(self.overlay, Some(Overlay::Why)) {
@@ -48,7 +52,7 @@ impl App {
                 self.mode = Mode::Prompt;
             }
             Region::Lesson if self.screens.shown == Screen::Lesson => {
-                self.context.navigate(Navigation::Lesson);
+                self.monitor.context.navigate(Navigation::Lesson);
             }
             Region::Panes => {
                 self.overlay = None;
@@ -94,16 +98,20 @@ impl App {
     /// Processes Tab in a region. Returns false if the focus must move on in the page: after the last
     /// pane, and after the last completion.
     pub fn tab(&mut self, region: Region, is_back: bool) -> bool {
-        let order = self.screens.layout(&self.context).order;
+        let order = self.screens.layout(&self.monitor.context).order;
         let end = if is_back { order.first() } else { order.last() };
-        let has_next = end != Some(&self.screens.focused(&self.context));
+        let has_next = end != Some(&self.screens.focused(&self.monitor.context));
         match region {
             Region::Field if !is_back && self.completes() => {
-                self.execute(UiCommand::Complete);
+                self.execute(EditKey::Complete);
                 true
             }
-            Region::Panes if !self.context.is_in_demo() && (has_next || !is_back) => {
-                self.execute(if is_back { UiCommand::FocusBack } else { UiCommand::FocusNext });
+            Region::Panes if !self.monitor.context.is_in_demo() && (has_next || !is_back) => {
+                self.execute(if is_back {
+                    Action::Screen(ScreenAction::FocusBack)
+                } else {
+                    Action::Screen(ScreenAction::FocusNext)
+                });
                 has_next
             }
             _ => false,
@@ -115,12 +123,12 @@ impl App {
         let is_text = match &self.overlay {
             Some(overlay) => matches!(overlay, Overlay::Output(_)),
             None => {
-                self.screens.focused(&self.context) == PaneId::Lesson
-                    && self.screens.panes.lesson.listed().is_none()
+                self.screens.focused(&self.monitor.context) == PaneId::Lesson
+                    && self.monitor.context.course.listed().is_none()
             }
         };
-        match self.key_route().command(key, &self.context.settings)? {
-            UiCommand::Go(to) if is_text => Some(to),
+        match self.key_route().command(key, &self.monitor.context.settings)? {
+            Action::Pane(PaneKey::Go(to)) if is_text => Some(to),
             _ => None,
         }
     }

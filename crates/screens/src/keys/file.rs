@@ -11,10 +11,12 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::command::UiCommand;
 use crate::input::KeyCode;
-use crate::keys::table::char;
+use crate::keys::names;
+use crate::keys::press::char;
 use crate::keys::{Binding, KeyBindings, KeyContext, KeyPress};
+use crate::shell::action::Action;
+use crate::shell::row::Row;
 use epaxos_core::observe::former_names::Named;
 
 /// An error in a key file.
@@ -32,7 +34,8 @@ struct FileLine {
     number: usize,
     context: KeyContext,
     keys: Vec<KeyPress>,
-    command: UiCommand,
+    name: &'static str,
+    action: Action,
 }
 
 impl FileLine {
@@ -41,7 +44,7 @@ impl FileLine {
     }
 
     fn is_of(&self, binding: &Binding) -> bool {
-        (self.context, self.command) == (binding.context, binding.command)
+        (self.context, self.name) == (binding.context, binding.name)
     }
 }
 
@@ -58,9 +61,9 @@ impl KeyBindings {
                 continue;
             };
             let is_same =
-                |other: &&FileLine| (other.context, other.command) == (line.context, line.command);
+                |other: &&FileLine| (other.context, other.name) == (line.context, line.name);
             if let Some(earlier) = lines.iter().find(is_same) {
-                let (context, command) = (line.context.name(), line.command.name());
+                let (context, command) = (line.context.name(), line.name);
                 return Err(line.error(format!(
                     "line {} already sets the keys of '{command}' in '{context}'",
                     earlier.number
@@ -78,12 +81,11 @@ impl KeyBindings {
     }
 }
 
-/// The commands that got their default keys after the first release. An older file may use these keys.
-const LATER_COMMANDS: [UiCommand; 3] =
-    [UiCommand::ExplainPane, UiCommand::Open, UiCommand::NextPart];
+/// The keys without a command that became defaults after the first release. An older file may use these keys.
+const LATER_NAMES: [&str; 2] = ["open", "next-part"];
 
-/// A later key of a command that the first release had.
-const LATER_KEY: (UiCommand, KeyPress) = (UiCommand::StepBack, char(','));
+/// A later key of an action that the first release had.
+const LATER_KEY: (&str, KeyPress) = ("step-back", char(','));
 
 /// Parses a line. Returns `None` for an empty line or a comment.
 fn parse_line(
@@ -102,13 +104,13 @@ fn parse_line(
         let example = "normal n,x step";
         return Err(format!("a line needs a context, keys and a command, such as: {example}"));
     };
-    let command = UiCommand::parse(Named::KeyCommand.present(command))
+    let (name, action) = names::parse(Named::KeyCommand.present(command))
         .ok_or_else(|| format!("unknown command '{command}'; --print-keys lists all"))?;
     let keys = match keys {
         "none" => Vec::new(),
         keys => keys.split(',').map(str::parse).collect::<Result<Vec<KeyPress>, String>>()?,
     };
-    Ok(Some(FileLine { number, context, keys, command }))
+    Ok(Some(FileLine { number, context, keys, name, action }))
 }
 
 impl KeyBindings {
@@ -117,19 +119,28 @@ impl KeyBindings {
         if let Some(binding) = self.bindings.iter_mut().find(|binding| line.is_of(binding)) {
             binding.keys.clone_from(&line.keys);
         } else {
-            let (context, command) = (line.context, line.command);
-            let about = self.about(command);
-            let keys = line.keys.clone();
-            self.push(Binding { context, keys, command, hint: "", about });
+            let of_row = || Row::named(line.name).map(Row::description);
+            self.push(Binding {
+                context: line.context,
+                keys: line.keys.clone(),
+                action: line.action.clone(),
+                name: line.name,
+                hint: "",
+                about: self.about(&line.action).or_else(of_row).unwrap_or_default(),
+            });
         }
     }
 
-    /// Takes the keys that a file uses away from the [`LATER_COMMANDS`] that it does not mention.
+    /// Takes the keys that a file uses away from the defaults that may be younger than the file.
     fn yield_later_defaults(&mut self, lines: &[FileLine]) {
         let is_default = |binding: &&mut Binding| !lines.iter().any(|line| line.is_of(binding));
         for binding in self.bindings.iter_mut().filter(is_default) {
-            let command = binding.command;
-            let is_later = |key| LATER_COMMANDS.contains(&command) || (command, key) == LATER_KEY;
+            // A command can still be typed, so its key needs no entry in that list. Nobody expects to lose `q`.
+            let is_of_row = binding.context == KeyContext::Normal
+                && Row::meaning(&binding.action).is_some_and(|row| !row.keys.is_empty());
+            let yields = LATER_NAMES.contains(&binding.name) || is_of_row && binding.name != "quit";
+            let name = binding.name;
+            let is_later = |key| yields || (name, key) == LATER_KEY;
             let contexts = [binding.context, KeyContext::Always];
             let overlapping = || lines.iter().filter(|line| contexts.contains(&line.context));
             binding.keys.retain(|key| {
@@ -158,7 +169,7 @@ impl KeyBindings {
                 overlaps && !line.is_of(other) && other.keys.contains(key)
             });
             if let Some(other) = other {
-                let (place, command) = (other.context.name(), other.command.name());
+                let (place, command) = (other.context.name(), other.name);
                 return Err(line.error(format!(
                     "'{name}' is already the key of '{command}' in '{place}'; \
                      set other keys or none there"
@@ -171,25 +182,24 @@ impl KeyBindings {
     /// Checks that the keys for leaving a context, for quitting and for the palette still exist.
     fn check_required(&self, lines: &[FileLine]) -> Result<(), FileError> {
         let panes = [KeyContext::Normal, KeyContext::Always];
-        let required: [(UiCommand, &[KeyContext]); 7] = [
-            (UiCommand::Quit, &panes),
-            (UiCommand::OpenPalette, &panes),
-            (UiCommand::Back, &[KeyContext::Prompt]),
-            (UiCommand::Back, &[KeyContext::Filter]),
-            (UiCommand::Back, &[KeyContext::Palette]),
-            (UiCommand::Back, &[KeyContext::Output]),
-            (UiCommand::Back, &[KeyContext::Why]),
+        let required: [(&str, &[KeyContext]); 7] = [
+            ("quit", &panes),
+            ("palette", &panes),
+            ("back", &[KeyContext::Prompt]),
+            ("back", &[KeyContext::Filter]),
+            ("back", &[KeyContext::Palette]),
+            ("back", &[KeyContext::Output]),
+            ("back", &[KeyContext::Why]),
         ];
-        for (command, contexts) in required {
-            let is_one =
-                |other: &Binding| other.command == command && contexts.contains(&other.context);
+        for (name, contexts) in required {
+            let is_one = |other: &Binding| other.name == name && contexts.contains(&other.context);
             let bound = self.bindings.iter().any(|other| is_one(other) && !other.keys.is_empty());
             let last_change = lines
                 .iter()
                 .rev()
-                .find(|line| line.command == command && contexts.contains(&line.context));
+                .find(|line| line.name == name && contexts.contains(&line.context));
             if let (false, Some(line)) = (bound, last_change) {
-                let (name, context) = (command.name(), line.context.name());
+                let context = line.context.name();
                 return Err(line.error(format!("'{name}' needs at least one key in '{context}'")));
             }
         }
@@ -206,10 +216,10 @@ impl fmt::Display for KeyBindings {
         )?;
         for context in self.contexts() {
             writeln!(f)?;
-            for Binding { keys, command, about, .. } in self.of(context) {
+            for Binding { keys, name, about, .. } in self.of(context) {
                 let names: Vec<String> = keys.iter().map(|key| key.file_name()).collect();
                 let keys = if names.is_empty() { "none".to_owned() } else { names.join(",") };
-                writeln!(f, "{:10} {keys:12} {:18} # {about}", context.name(), command.name())?;
+                writeln!(f, "{:10} {keys:12} {name:18} # {about}", context.name())?;
             }
         }
         Ok(())
@@ -291,6 +301,8 @@ const NAMED: [(&str, KeyCode); 17] = [
 mod tests {
     use super::*;
     use crate::screens::key_bindings;
+    use crate::shell::action::PlayerAction;
+    use epaxos_core::script::command::ScriptCommand;
 
     fn parse(text: &str) -> Result<KeyBindings, FileError> {
         key_bindings().with_file(text)
@@ -308,11 +320,24 @@ mod tests {
     #[test]
     fn other_bindings_keep_their_defaults() {
         let keys = parse("# only this\n\n  normal  x,X step # forth\n").unwrap();
-        assert_eq!(keys.key(KeyContext::Normal, UiCommand::Step), "x");
-        assert_eq!(keys.key(KeyContext::Normal, UiCommand::Round), "N");
+        assert_eq!(keys.key(KeyContext::Normal, &Action::Player(PlayerAction::Step)), "x");
+        assert_eq!(keys.key(KeyContext::Normal, &Action::Cluster(ScriptCommand::Round)), "N");
         let old: KeyPress = "n".parse().unwrap();
         assert_eq!(keys.command(old, &[KeyContext::Normal]), None);
         assert_eq!(parse(""), Ok(key_bindings()));
+    }
+
+    #[test]
+    fn a_key_binds_any_command_without_arguments_and_may_come_from_another() {
+        let keys = parse("normal b status").unwrap();
+        let status = ScriptCommand::parse("status").unwrap().map(Action::Cluster);
+        assert_eq!(keys.command(char('b'), &[KeyContext::Normal]), status);
+        assert!(
+            keys.to_string()
+                .lines()
+                .any(|line| line.contains(" none ") && line.contains(" branch "))
+        );
+        assert_eq!(parse(&keys.to_string()), Ok(keys));
     }
 
     #[test]

@@ -73,3 +73,13 @@ impl fmt::Display for KeyPress {
         }
     }
 }
+
+/// Returns the key of a character.
+pub(crate) const fn char(c: char) -> KeyPress {
+    KeyPress { code: KeyCode::Char(c), ctrl: false }
+}
+
+/// Returns the key of a character with Ctrl.
+pub(crate) const fn ctrl(c: char) -> KeyPress {
+    KeyPress { code: KeyCode::Char(c), ctrl: true }
+}

@@ -2,14 +2,19 @@
 
 use std::fmt;
 
-use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::input::KeyEvent;
 use crate::keys::{Binding, KeyContext};
 use crate::list::ListState;
 use crate::prompt::Prompt;
+use crate::shell::action::Action;
+use crate::shell::action::PlayerAction;
+use crate::shell::action::ScreenAction;
 use crate::shell::help::{ESSENTIALS, row_of};
 use crate::shell::line::{Line, without_sign};
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::shell::row::Row;
 use crate::shell::table::TOPICS;
 use crate::text;
@@ -58,23 +63,14 @@ impl PaletteColumns {
 pub struct PaletteEntry {
     /// The keys of the command.
     pub keys: String,
-    /// The name of the command.
+    /// The name of the command. Empty for a key that no line can replace.
     pub command: String,
     /// The arguments of the command.
     pub arguments: &'static str,
     /// The description of the command.
     pub about: String,
-    /// The effect of Enter.
-    pub choice: PaletteChoice,
-}
-
-/// The effect of Enter on an entry of the palette.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PaletteChoice {
-    /// Executes a command that a key can execute.
-    Ui(UiCommand),
-    /// Executes a command by its name, or opens the prompt if the command needs arguments.
-    Typed(String),
+    /// The action of its key. Without one, Enter executes the command, or opens the prompt for its arguments.
+    pub action: Option<Action>,
 }
 
 impl fmt::Display for PaletteEntry {
@@ -91,13 +87,14 @@ impl PaletteEntry {
             command: command.to_owned(),
             arguments,
             about: about.to_owned(),
-            choice: PaletteChoice::Typed(command.to_owned()),
+            action: None,
         }
     }
 
     /// Returns the command with its arguments, as typed at the prompt.
     fn name(&self) -> String {
-        format!(":{} {}", self.command, self.arguments).trim_end().to_owned()
+        let sign = if self.command.is_empty() { "" } else { ":" };
+        format!("{sign}{} {}", self.command, self.arguments).trim_end().to_owned()
     }
 
     /// Returns the text of the name column: the command, and its arguments if they are short.
@@ -137,6 +134,8 @@ enum Place {
         topic: usize,
         row: usize,
     },
+    /// Any other key without a command.
+    Key,
 }
 
 impl Place {
@@ -157,65 +156,69 @@ impl Place {
         match self {
             Self::Essential(_) => "Essentials",
             Self::Pane => "This pane",
+            Self::Key => "Other keys",
             Self::Topic { topic, .. } => TOPICS[topic].heading,
         }
     }
 }
 
-/// Returns the entry of a key. If a script command has the same effect, the entry has its name.
+/// Returns the entry of a key. If a command has the same effect, the entry has its name.
 fn of_binding(binding: &Binding, cx: &Context) -> (Place, PaletteEntry) {
-    let script = cx.script_equivalent(binding.command).and_then(Row::named);
-    let row = script.unwrap_or_else(|| Row::of_key(binding.command));
+    let mut row = Row::of_key(&binding.action);
     let mut about = binding.about;
-    let place = match (binding.command, binding.context, Place::of(row)) {
+    let place = match (&binding.action, binding.context, row.map_or(Place::Key, Place::of)) {
         // The key toggles. It keeps its place, and says what it does now.
-        (UiCommand::PauseOrRun, _, place) => {
-            about = row.description(&cx.settings.keys);
-            Row::named("pause").map_or(place, Place::of)
+        (Action::Player(PlayerAction::PauseOrRun), _, place) => {
+            row = if cx.player().is_playing() { row } else { Row::named("run") };
+            about = row.map_or(about, Row::description);
+            place
         }
-        (UiCommand::Go(_), _, place) => place,
-        (UiCommand::ExplainPane, ..) | (_, KeyContext::Pane(_), Place::Topic { .. }) => Place::Pane,
+        (Action::Pane(PaneKey::Go(_)), _, place) => place,
+        (Action::Screen(ScreenAction::Legend), ..)
+        | (_, KeyContext::Pane(_), Place::Topic { .. } | Place::Key) => Place::Pane,
         (.., place) => place,
     };
     let keys: Vec<String> = binding.keys.iter().map(ToString::to_string).collect();
-    let choice = PaletteChoice::Ui(binding.command);
-    (
-        place,
-        PaletteEntry { keys: keys.join(" "), choice, ..PaletteEntry::typed(row.name(), "", about) },
-    )
+    let named =
+        PaletteEntry::typed(row.map_or("", Row::name), row.map_or("", Row::arguments), about);
+    (place, PaletteEntry { keys: keys.join(" "), action: Some(binding.action.clone()), ..named })
 }
 
 impl Palette {
-    /// Lists the commands with keys in these contexts, and all others, as far as `can_execute` accepts
+    /// Lists the commands with keys in these contexts, and all others, as far as `allows` accepts
     /// them. The first context with a command provides its keys.
     pub(crate) fn new(
         cx: &Context,
         contexts: impl IntoIterator<Item = KeyContext>,
-        can_execute: impl Fn(UiCommand) -> bool,
+        allows: impl Fn(&Action) -> bool,
     ) -> Self {
         let contexts: Vec<_> = contexts.into_iter().collect();
-        let to_panes = cx.key(KeyContext::Prompt, UiCommand::Back);
+        let to_panes = cx.key(KeyContext::Prompt, EditKey::Back);
         let to_panes = contexts.contains(&KeyContext::Prompt).then_some(to_panes);
         let mut listed: Vec<(Place, PaletteEntry)> = Vec::new();
-        let mut shown_with_keys = Vec::new();
         let bindings = contexts.into_iter().flat_map(|context| cx.settings.keys.of(context));
-        for binding in bindings.filter(|binding| can_execute(binding.command)) {
-            let choice = PaletteChoice::Ui(binding.command);
-            let is_listed = listed.iter().any(|(_, entry)| entry.choice == choice);
-            if binding.command != UiCommand::OpenPalette && !is_listed {
-                shown_with_keys.extend(cx.script_equivalent(binding.command));
-                listed.push(of_binding(binding, cx));
+        for binding in bindings.filter(|binding| allows(&binding.action)) {
+            let (place, entry) = of_binding(binding, cx);
+            let is_same = |other: &PaletteEntry| {
+                other.action == entry.action
+                    || !entry.command.is_empty() && other.command == entry.command
+            };
+            if binding.action != ScreenAction::OpenPalette.into()
+                && !listed.iter().any(|(_, other)| is_same(other))
+            {
+                listed.push((place, entry));
             }
         }
         // One entry, `screen`, stands for all panes.
-        let is_left = |row: &&Row| {
-            !row.is_only_key() && row.view().is_none() && !shown_with_keys.contains(&row.name())
-        };
-        for row in Row::all().filter(is_left).filter(|row| cx.is_available(row)) {
-            let has_key = listed.iter().any(|(_, entry)| entry.command == row.name());
-            let place = if has_key { Place::in_topic(row) } else { Place::of(row) };
-            let about = row.description(&cx.settings.keys);
-            listed.push((place, PaletteEntry::typed(row.name(), row.arguments(), about)));
+        for row in Row::all().filter(|row| row.view().is_none()) {
+            if listed.iter().all(|(_, entry)| entry.command != row.name())
+                && allows(&Line::sample(row))
+            {
+                listed.push((
+                    Place::of(row),
+                    PaletteEntry::typed(row.name(), row.arguments(), row.description()),
+                ));
+            }
         }
         listed.sort_by_key(|(place, _)| *place);
         let matches = (0..listed.len()).collect();
@@ -333,9 +336,9 @@ impl Palette {
         self.matches.get(index).and_then(|index| self.entries.get(*index))
     }
 
-    /// Returns the effect of the selected entry.
-    pub(crate) fn selected(&self) -> Option<&PaletteChoice> {
-        self.entry(self.place.selected).map(|entry| &entry.choice)
+    /// Returns the selected entry.
+    pub(crate) fn selected(&self) -> Option<&PaletteEntry> {
+        self.entry(self.place.selected)
     }
 
     /// Moves the selection. A page has as many entries as are visible.

@@ -14,7 +14,6 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 
 use crate::area::{SizeClass, split, take_top};
-use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
 use crate::draw::{draw_lines, offers};
 use crate::offer::Offer;
@@ -22,6 +21,7 @@ use crate::pane::{Pane, Placement};
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::work::Rows;
+use crate::shell::action::ScreenAction;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
@@ -52,7 +52,7 @@ impl Pane for ChartsPane {
         let lacks_sites =
             place.size == SizeClass::Compact && cx.view().conditions.topology.is_some();
         let label = if lacks_sites { "sites, numbers" } else { "numbers" };
-        let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, label);
+        let numbers = cx.offer_in_pane(place.focused, ScreenAction::FocusNext, label);
         let rest =
             caption(frame, legend, [Line::styled(numbers.text(), theme.dim()).right_aligned()]);
         offers::mark(frame, legend, [numbers], cx);

@@ -5,7 +5,6 @@ use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
 use crate::area::take_bottom;
-use crate::command::UiCommand;
 use crate::context::checks::PropertyStatus;
 use crate::context::failed_test::shows_only_messages;
 use crate::context::{Context, Navigation, Severity, Ticked};
@@ -16,6 +15,8 @@ use crate::keys::table::{ENTER, TableRow, bind};
 use crate::list::ListState;
 use crate::offer::Offer;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::shell::action::Action;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, whole};
 use epaxos_core::check::{Property, Violation};
@@ -28,7 +29,7 @@ const CONTEXT: KeyContext = KeyContext::Pane("checks");
 pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
-    UiCommand::Open,
+    Action::Pane(PaneKey::Open),
     "show",
     "Show the instance that violates the selected property",
 )];
@@ -104,17 +105,17 @@ impl Pane for ChecksPane {
         }
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.list.go(to.by(place.height(0)), self.listed(cx).len()),
-            UiCommand::Open => self.open(cx),
+            PaneKey::Go(to) => self.list.go(to.by(place.height(0)), self.listed(cx).len()),
+            PaneKey::Open => self.open(cx),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_) | UiCommand::Open).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
@@ -286,7 +287,7 @@ fn found_at(cx: &Context, violation: &Violation) -> String {
 
 /// Offers to go to the instance of the first violation.
 fn selection(cx: &Context) -> Offer {
-    cx.offer_in_pane(true, UiCommand::Open, "selects it")
+    cx.offer_in_pane(true, PaneKey::Open, "selects it")
 }
 
 const MARK: usize = 2;

@@ -7,12 +7,12 @@ use ratatui::layout::Position;
 use ratatui::text::Line;
 
 use crate::area::take_top;
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::{clock, draw_lines, framed, row_of};
 use crate::glyphs;
 use crate::list::ListState;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, number, whole};
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
@@ -154,14 +154,14 @@ impl Pane for ClientsPane {
         }
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, _cx: &mut Context) -> Handled {
-        let UiCommand::Go(to) = command else { return Handled::Ignored };
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
+        let PaneKey::Go(to) = command else { return Handled::Ignored };
         self.list.go(to.by(place.height(HEADINGS)), self.listed().len());
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_)).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
     fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<usize> {

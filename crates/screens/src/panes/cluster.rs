@@ -18,7 +18,6 @@ use ratatui::layout::{Position, Size};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
 
-use crate::command::UiCommand;
 use crate::context::lesson_step::Quiz;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Ticked, reach};
@@ -38,6 +37,8 @@ use crate::panes::cluster::labels::Label;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::{Marker, MovingMessages};
+use crate::shell::action::Action;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
@@ -50,7 +51,7 @@ const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
-    UiCommand::Open,
+    Action::Pane(PaneKey::Open),
     "propose",
     "Send new commands to the selected replica",
 )];
@@ -109,23 +110,23 @@ impl Pane for ClusterPane {
         self.traffic.is_moving()
     }
 
-    fn handle(&mut self, command: UiCommand, _place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => {
+            PaneKey::Go(to) => {
                 self.link = None;
                 self.selected =
                     self.selected.saturating_add_signed(to.by(1)).min(cx.replicas() - 1);
             }
-            UiCommand::Open => cx.open_prompt_at(ReplicaId::from_index(self.selected)),
+            PaneKey::Open => cx.open_prompt_at(ReplicaId::from_index(self.selected)),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Go(_) => Some(true),
-            UiCommand::Open => Some(!cx.is_read_only()),
+            PaneKey::Go(_) => Some(true),
+            PaneKey::Open => Some(!cx.is_read_only()),
             _ => None,
         }
     }

@@ -7,13 +7,13 @@ use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::neighbourhood::observer;
 use crate::context::selection::FocusedItem;
 use crate::draw::{clock, dependencies, draw_lines, framed, instance, reason, story};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, column, number, whole};
 use epaxos_core::explain::question::Question;
@@ -55,19 +55,19 @@ impl Pane for DetailPane {
         }
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.place.scroll(to.by(place.height(0))),
+            PaneKey::Go(to) => self.place.scroll(to.by(place.height(0))),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Go(_) => Some(true),
+            PaneKey::Go(_) => Some(true),
             // The key of the graph is bound on its whole screen, but opens only a focused graph.
-            UiCommand::Open => Some(false),
+            PaneKey::Open => Some(false),
             _ => None,
         }
     }

@@ -6,12 +6,12 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
 
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::selection::{FocusedItem, SelectedEvent};
 use crate::draw::{clock, draw_lines, framed};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::causality::CausalOrder;
@@ -50,14 +50,14 @@ impl Pane for EventPane {
         }
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, _cx: &mut Context) -> Handled {
-        let UiCommand::Go(to) = command else { return Handled::Ignored };
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
+        let PaneKey::Go(to) = command else { return Handled::Ignored };
         self.place.scroll(to.by(place.height(0)));
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_) | UiCommand::Open).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {

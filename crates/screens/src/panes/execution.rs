@@ -17,7 +17,6 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
 use crate::area::{take_bottom, take_top};
-use crate::command::UiCommand;
 use crate::context::checks::PropertyStatus;
 use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
@@ -30,6 +29,8 @@ use crate::keys::table::{ENTER, TableRow, bind};
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::execution::lanes::DependencyLanes;
 use crate::panes::execution::list::ExecutionList;
+use crate::shell::action::Action;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, column, number, whole};
 use epaxos_core::check::Property;
@@ -44,7 +45,7 @@ const CONTEXT: KeyContext = KeyContext::Pane("execution");
 pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
-    UiCommand::Open,
+    Action::Pane(PaneKey::Open),
     "open",
     "Show the details of the selected instance",
 )];
@@ -70,17 +71,17 @@ impl Pane for ExecutionPane {
         self.list.sync(cx.view(), cx.timeline.switches, &cx.selection, rows);
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.move_by(to.by(place.height(HEADINGS)), cx),
-            UiCommand::Open => cx.navigate(Navigation::InstanceDetails),
+            PaneKey::Go(to) => self.move_by(to.by(place.height(HEADINGS)), cx),
+            PaneKey::Open => cx.navigate(Navigation::InstanceDetails),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_) | UiCommand::Open).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {

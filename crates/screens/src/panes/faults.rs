@@ -25,7 +25,6 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::{take_bottom, take_top};
-use crate::command::{Movement, UiCommand};
 use crate::context::faults::is_faulty;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
@@ -35,6 +34,8 @@ use crate::offer::{Offer, Thing};
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::faults::keys::CONTEXT;
 use crate::panes::faults::matrix::LinkMatrix;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, left};
 use epaxos_core::observe::links::{Delay, LinkId};
@@ -74,24 +75,24 @@ impl FaultsPane {
     }
 
     /// Changes the selected link.
-    fn change_link(&self, command: UiCommand, cx: &mut Context) {
+    fn change_link(&self, command: PaneKey, cx: &mut Context) {
         let Some(link) = self.selected_link() else {
             let sentence = format!("{} has no link to itself", self.link_cell.from);
             return cx.notify(sentence, Severity::Bad);
         };
         let conditions = &cx.view().conditions;
         let change = match command {
-            UiCommand::Cut => return cx.submit(cut(link, !conditions.cuts.contains(&link))),
-            UiCommand::CutBothWays => return cut_both_ways(link, cx),
-            UiCommand::LoseMore => {
+            PaneKey::Cut => return cx.submit(cut(link, !conditions.cuts.contains(&link))),
+            PaneKey::CutBothWays => return cut_both_ways(link, cx),
+            PaneKey::LoseMore => {
                 let percent = next_above(conditions.loss.of(link), &PERCENTAGES);
                 NetworkChange::Loss(percent, Some(link))
             }
-            UiCommand::DuplicateMore => {
+            PaneKey::DuplicateMore => {
                 let percent = next_above(conditions.duplicates.of(link), &PERCENTAGES);
                 NetworkChange::Dup(percent, Some(link))
             }
-            UiCommand::DelayMore => {
+            PaneKey::DelayMore => {
                 let now = conditions.link_delays.of(link);
                 let longer = DELAYS.iter().find(|delay| delay.max > now.max);
                 NetworkChange::Delay(longer.copied().unwrap_or_default(), Scope::Link(Some(link)))
@@ -105,11 +106,11 @@ impl FaultsPane {
     fn offers(&self, cx: &Context) -> [Option<Offer>; 5] {
         let is_cut = cx.view().conditions.cuts.contains(&self.link_cell);
         let commands = [
-            (UiCommand::HealLink, "heal the link"),
-            (UiCommand::Cut, if is_cut { "uncut it" } else { "cut it" }),
-            (UiCommand::LoseMore, "lose more"),
-            (UiCommand::DelayMore, "delay more"),
-            (UiCommand::DuplicateMore, "duplicate more"),
+            (PaneKey::HealLink, "heal the link"),
+            (PaneKey::Cut, if is_cut { "uncut it" } else { "cut it" }),
+            (PaneKey::LoseMore, "lose more"),
+            (PaneKey::DelayMore, "delay more"),
+            (PaneKey::DuplicateMore, "duplicate more"),
         ];
         commands.map(|(command, label)| {
             let works = self.can_handle(command, cx) == Some(true) && !cx.is_read_only();
@@ -156,31 +157,31 @@ impl Pane for FaultsPane {
         self.link_cell = LinkId { from: from.min(last), to: to.min(last) };
     }
 
-    fn handle(&mut self, command: UiCommand, _place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.go(to, cx.replicas()),
-            UiCommand::Open => cx.navigate(Navigation::Prompt(Some(self.draft(cx)))),
-            UiCommand::Cut
-            | UiCommand::CutBothWays
-            | UiCommand::LoseMore
-            | UiCommand::DelayMore
-            | UiCommand::DuplicateMore
-            | UiCommand::HealLink => self.change_link(command, cx),
+            PaneKey::Go(to) => self.go(to, cx.replicas()),
+            PaneKey::Open => cx.navigate(Navigation::Prompt(Some(self.draft(cx)))),
+            PaneKey::Cut
+            | PaneKey::CutBothWays
+            | PaneKey::LoseMore
+            | PaneKey::DelayMore
+            | PaneKey::DuplicateMore
+            | PaneKey::HealLink => self.change_link(command, cx),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         let link = self.selected_link();
         match command {
-            UiCommand::Go(_) | UiCommand::Open => Some(true),
-            UiCommand::Cut
-            | UiCommand::CutBothWays
-            | UiCommand::LoseMore
-            | UiCommand::DelayMore
-            | UiCommand::DuplicateMore => Some(link.is_some()),
-            UiCommand::HealLink => {
+            PaneKey::Go(_) | PaneKey::Open => Some(true),
+            PaneKey::Cut
+            | PaneKey::CutBothWays
+            | PaneKey::LoseMore
+            | PaneKey::DelayMore
+            | PaneKey::DuplicateMore => Some(link.is_some()),
+            PaneKey::HealLink => {
                 Some(link.is_some_and(|link| is_faulty(&cx.view().conditions, link)))
             }
             _ => None,

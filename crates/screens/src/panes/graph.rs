@@ -9,17 +9,20 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
 use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed_view, offers, plain};
 use crate::graph::order::InstanceOrder;
 use crate::keys::KeyContext;
-use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
+use crate::keys::press::char;
+use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::graph::diagram::GraphDiagram;
 use crate::panes::graph::state::{GraphState, GraphView};
+use crate::shell::action::Action;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, number, whole};
 use epaxos_core::observe::edges::depends;
@@ -36,7 +39,7 @@ pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
-        UiCommand::Open,
+        Action::Pane(PaneKey::Open),
         // The frame offers the key. The key bar would offer it in the other panes of the screen too.
         "",
         "Show the selected component as a ring, or the lanes again",
@@ -44,49 +47,49 @@ pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[char('m')],
-        UiCommand::Matrix,
+        Action::Pane(PaneKey::Matrix),
         "matrix",
         "Show the component as a matrix, or as a graph again",
     ),
     bind(
         CONTEXT,
         &[char('b')],
-        UiCommand::Waiting,
+        Action::Pane(PaneKey::Waiting),
         "waiting",
         "Show which instances wait for which, on each replica",
     ),
     bind(
         CONTEXT,
         &[char('t')],
-        UiCommand::Walk,
+        Action::Pane(PaneKey::Walk),
         "Tarjan",
         "Show the search for components step by step (Tarjan)",
     ),
     bind(
         CONTEXT,
         &[char('.'), RIGHT],
-        UiCommand::WalkForward,
+        Action::Pane(PaneKey::WalkForward),
         "next",
         "Go to the next instance, or to the next move of the search",
     ),
     bind(
         CONTEXT,
         &[char(','), LEFT],
-        UiCommand::WalkBack,
+        Action::Pane(PaneKey::WalkBack),
         "",
         "Go to the previous instance, or to the previous move of the search",
     ),
     bind(
         CONTEXT,
         &[char('+'), char('=')],
-        UiCommand::ZoomIn,
+        Action::Pane(PaneKey::ZoomIn),
         "expand",
         "Show more instances around the selected one",
     ),
     bind(
         CONTEXT,
         &[char('-')],
-        UiCommand::ZoomOut,
+        Action::Pane(PaneKey::ZoomOut),
         "",
         "Show fewer instances around the selected one",
     ),
@@ -115,44 +118,44 @@ impl Pane for GraphPane {
         self.diagram.sync(place, cx);
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         let is_picture = self.state.shown == GraphView::Picture;
         match command {
-            UiCommand::Go(to) if is_picture => self.diagram.go(to, place, cx),
-            UiCommand::Go(to) => self.state.place.scroll(to.by(place.height(0))),
-            UiCommand::Open if is_picture => self.diagram.open_or_close_ring(place, cx),
-            UiCommand::Matrix => return self.show(GraphView::Matrix),
-            UiCommand::Waiting => return self.show(GraphView::Waiting),
-            UiCommand::Walk => return self.show(GraphView::Walk),
-            UiCommand::WalkForward | UiCommand::WalkBack if self.state.shown == GraphView::Walk => {
-                self.state.move_in_walk(command == UiCommand::WalkForward);
+            PaneKey::Go(to) if is_picture => self.diagram.go(to, place, cx),
+            PaneKey::Go(to) => self.state.place.scroll(to.by(place.height(0))),
+            PaneKey::Open if is_picture => self.diagram.open_or_close_ring(place, cx),
+            PaneKey::Matrix => return self.show(GraphView::Matrix),
+            PaneKey::Waiting => return self.show(GraphView::Waiting),
+            PaneKey::Walk => return self.show(GraphView::Walk),
+            PaneKey::WalkForward | PaneKey::WalkBack if self.state.shown == GraphView::Walk => {
+                self.state.move_in_walk(command == PaneKey::WalkForward);
             }
-            UiCommand::WalkForward => self.diagram.go(Movement::Right, place, cx),
-            UiCommand::WalkBack => self.diagram.go(Movement::Left, place, cx),
-            UiCommand::ZoomIn | UiCommand::ZoomOut => {
-                cx.derived.neighbourhood.change_depth(command == UiCommand::ZoomIn);
+            PaneKey::WalkForward => self.diagram.go(Movement::Right, place, cx),
+            PaneKey::WalkBack => self.diagram.go(Movement::Left, place, cx),
+            PaneKey::ZoomIn | PaneKey::ZoomOut => {
+                cx.derived.neighbourhood.change_depth(command == PaneKey::ZoomIn);
             }
             _ => return Handled::Ignored,
         }
         // The frame offers this as the way back, also for a ring or a table, whose end is not the present.
-        if command == UiCommand::Go(Movement::Bottom) {
+        if command == PaneKey::Go(Movement::Bottom) {
             cx.selection.release();
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::WalkForward | UiCommand::WalkBack => Some(cx.selection.instance.is_some()),
-            UiCommand::Open => {
+            PaneKey::WalkForward | PaneKey::WalkBack => Some(cx.selection.instance.is_some()),
+            PaneKey::Open => {
                 Some(self.state.shown == GraphView::Picture && self.diagram.has_component(cx))
             }
-            UiCommand::Go(_)
-            | UiCommand::Matrix
-            | UiCommand::Waiting
-            | UiCommand::Walk
-            | UiCommand::ZoomIn
-            | UiCommand::ZoomOut => Some(true),
+            PaneKey::Go(_)
+            | PaneKey::Matrix
+            | PaneKey::Waiting
+            | PaneKey::Walk
+            | PaneKey::ZoomIn
+            | PaneKey::ZoomOut => Some(true),
             _ => None,
         }
     }
@@ -175,7 +178,7 @@ impl Pane for GraphPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let seen = cx.selection.order_observer();
-        let moves = [(UiCommand::WalkBack, "back"), (UiCommand::WalkForward, "next")];
+        let moves = [(PaneKey::WalkBack, "back"), (PaneKey::WalkForward, "next")];
         // The keys of the graph work on its whole screen.
         let moves = moves.map(|(command, label)| cx.offer_in_pane(true, command, label));
         let (title, remark) = match self.state.shown {

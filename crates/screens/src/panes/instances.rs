@@ -8,7 +8,6 @@ use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
 use crate::area::{SizeClass, inner, take_top};
-use crate::command::{Movement, UiCommand};
 use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
@@ -17,6 +16,9 @@ use crate::draw::{draw_lines, framed_view, instance, legend};
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::shell::action::Action;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text::{brief, cell, number, whole};
 use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::view::View;
@@ -27,8 +29,14 @@ const CONTEXT: KeyContext = KeyContext::Pane("instances");
 
 /// The keys of the pane.
 pub(crate) const KEYS: &[TableRow] = &[
-    bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the details of the selected instance"),
-    bind(CONTEXT, &[RIGHT], UiCommand::Go(Movement::Right), "", "Select the next slot"),
+    bind(
+        CONTEXT,
+        &[ENTER],
+        Action::Pane(PaneKey::Open),
+        "open",
+        "Show the details of the selected instance",
+    ),
+    bind(CONTEXT, &[RIGHT], Action::Pane(PaneKey::Go(Movement::Right)), "", "Select the next slot"),
 ];
 
 /// The grid of instances.
@@ -52,19 +60,19 @@ impl Pane for InstancesPane {
         self.keep_in_view(place, cx);
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.go(to, place, cx),
-            UiCommand::Open => cx.navigate(Navigation::InstanceDetails),
+            PaneKey::Go(to) => self.go(to, place, cx),
+            PaneKey::Open => cx.navigate(Navigation::InstanceDetails),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Go(_) => Some(true),
-            UiCommand::Open => Some(cx.selection.instance.is_some()),
+            PaneKey::Go(_) => Some(true),
+            PaneKey::Open => Some(cx.selection.instance.is_some()),
             _ => None,
         }
     }

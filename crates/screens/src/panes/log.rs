@@ -7,89 +7,105 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use crate::area::take_bottom;
-use crate::command::{LogKey, Movement, UiCommand};
 use crate::context::following::Following;
 use crate::context::{Context, Navigation, Ticked};
 use crate::draw::{framed, framed_view, offers};
 use crate::keys::KeyContext;
-use crate::keys::table::{DOWN, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TableRow, UP, bind, char};
+use crate::keys::press::char;
+use crate::keys::table::{DOWN, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TableRow, UP, bind};
 use crate::offer::Offer;
 use crate::pane::{Handled, Pane, Placement};
+use crate::shell::action::Action;
+use crate::shell::pane_key::LogKey;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::theme::Theme;
 
 const CONTEXT: KeyContext = KeyContext::Pane("log");
 
 /// The keys of the pane.
 pub(crate) const KEYS: &[TableRow] = &[
-    bind(CONTEXT, &[UP], UiCommand::LogWidget(LogKey::Up), "", "Select the previous target"),
-    bind(CONTEXT, &[DOWN], UiCommand::LogWidget(LogKey::Down), "target", "Select the next target"),
+    bind(
+        CONTEXT,
+        &[UP],
+        Action::Pane(PaneKey::LogWidget(LogKey::Up)),
+        "",
+        "Select the previous target",
+    ),
+    bind(
+        CONTEXT,
+        &[DOWN],
+        Action::Pane(PaneKey::LogWidget(LogKey::Down)),
+        "target",
+        "Select the next target",
+    ),
     bind(
         CONTEXT,
         &[LEFT],
-        UiCommand::LogWidget(LogKey::Left),
+        Action::Pane(PaneKey::LogWidget(LogKey::Left)),
         "",
         "Show fewer levels of the selected target",
     ),
     bind(
         CONTEXT,
         &[RIGHT],
-        UiCommand::LogWidget(LogKey::Right),
+        Action::Pane(PaneKey::LogWidget(LogKey::Right)),
         "level",
         "Show more levels of the selected target",
     ),
     bind(
         CONTEXT,
         &[char('-')],
-        UiCommand::LogWidget(LogKey::Minus),
+        Action::Pane(PaneKey::LogWidget(LogKey::Minus)),
         "",
         "Record fewer levels of the selected target",
     ),
     bind(
         CONTEXT,
         &[char('+')],
-        UiCommand::LogWidget(LogKey::Plus),
+        Action::Pane(PaneKey::LogWidget(LogKey::Plus)),
         "record",
         "Record more levels of the selected target",
     ),
     bind(
         CONTEXT,
         &[char('h')],
-        UiCommand::LogWidget(LogKey::Hide),
+        Action::Pane(PaneKey::LogWidget(LogKey::Hide)),
         "hide targets",
         "Hide the list of targets, or show it",
     ),
     bind(
         CONTEXT,
         &[char('f')],
-        UiCommand::LogWidget(LogKey::Focus),
+        Action::Pane(PaneKey::LogWidget(LogKey::Focus)),
         "only this",
         "Show only the selected target, or all",
     ),
     bind(
         CONTEXT,
         &[char('t')],
-        UiCommand::LogWidget(LogKey::Off),
+        Action::Pane(PaneKey::LogWidget(LogKey::Off)),
         "",
         "Hide the targets that are off, or show them",
     ),
     bind(
         CONTEXT,
         &[PAGE_UP],
-        UiCommand::LogWidget(LogKey::PageUp),
+        Action::Pane(PaneKey::LogWidget(LogKey::PageUp)),
         "page",
         "Scroll back in the log",
     ),
     bind(
         CONTEXT,
         &[PAGE_DOWN],
-        UiCommand::LogWidget(LogKey::PageDown),
+        Action::Pane(PaneKey::LogWidget(LogKey::PageDown)),
         "",
         "Scroll forward in the log",
     ),
     bind(
         CONTEXT,
         &[ESC],
-        UiCommand::LogWidget(LogKey::Escape),
+        Action::Pane(PaneKey::LogWidget(LogKey::Escape)),
         "",
         "Follow new entries of the log again",
     ),
@@ -155,10 +171,10 @@ impl Pane for LogPane {
         &["Debug log"]
     }
 
-    fn handle(&mut self, command: UiCommand, _place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, _cx: &mut Context) -> Handled {
         match command {
-            UiCommand::LogWidget(key) => self.press(key),
-            UiCommand::Go(Movement::Bottom) => self.press(LogKey::Escape),
+            PaneKey::LogWidget(key) => self.press(key),
+            PaneKey::Go(Movement::Bottom) => self.press(LogKey::Escape),
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -170,8 +186,8 @@ impl Pane for LogPane {
         }
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::LogWidget(_) | UiCommand::Go(Movement::Bottom)).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::LogWidget(_) | PaneKey::Go(Movement::Bottom)).then_some(true)
     }
 
     /// The log does not report new lines.

@@ -12,7 +12,6 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
 use crate::area::{SizeClass, take_top};
-use crate::command::{Movement, UiCommand};
 use crate::context::failed_test::shows_only_messages;
 use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
@@ -25,6 +24,9 @@ use crate::offer::Thing;
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::logs::column::{Column, tops};
 use crate::panes::logs::entry::Form;
+use crate::shell::action::Action;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use epaxos_core::observe::view::{InstanceView, ReplicaView};
 use epaxos_protocol::attributes::Dependencies;
@@ -34,8 +36,20 @@ const CONTEXT: KeyContext = KeyContext::Pane("logs");
 
 /// The keys of the pane.
 pub(crate) const KEYS: &[TableRow] = &[
-    bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the details of the selected instance"),
-    bind(CONTEXT, &[RIGHT], UiCommand::Go(Movement::Right), "", "Go to the next replica"),
+    bind(
+        CONTEXT,
+        &[ENTER],
+        Action::Pane(PaneKey::Open),
+        "open",
+        "Show the details of the selected instance",
+    ),
+    bind(
+        CONTEXT,
+        &[RIGHT],
+        Action::Pane(PaneKey::Go(Movement::Right)),
+        "",
+        "Go to the next replica",
+    ),
 ];
 
 /// The pane with a column for each replica.
@@ -54,23 +68,23 @@ impl Pane for LogsPane {
         &["Logs"]
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to @ (Movement::Left | Movement::Right)) => {
+            PaneKey::Go(to @ (Movement::Left | Movement::Right)) => {
                 let next = self.replica(cx).index().saturating_add_signed(to.by(1));
                 self.chosen = Some(ReplicaId::from_index(next.min(cx.replicas() - 1)));
             }
-            UiCommand::Go(to) => self.go(to, place, cx),
-            UiCommand::Open => cx.navigate(Navigation::InstanceDetails),
+            PaneKey::Go(to) => self.go(to, place, cx),
+            PaneKey::Open => cx.navigate(Navigation::InstanceDetails),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Go(_) => Some(true),
-            UiCommand::Open => Some(cx.selection.instance.is_some()),
+            PaneKey::Go(_) => Some(true),
+            PaneKey::Open => Some(cx.selection.instance.is_some()),
             _ => None,
         }
     }

@@ -8,17 +8,20 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::{SizeClass, take_top};
-use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
 use crate::draw::phases::kind_style;
 use crate::draw::{clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome};
 use crate::glyphs;
 use crate::keys::KeyContext;
-use crate::keys::table::{ENTER, TableRow, bind, char};
+use crate::keys::press::char;
+use crate::keys::table::{ENTER, TableRow, bind};
 use crate::offer::{Offer, Thing};
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::messages::deliverables::{Deliverable, Deliverables};
+use crate::shell::action::Action;
+use crate::shell::action::PlayerAction;
+use crate::shell::pane_key::PaneKey;
 use crate::text::{self, brief, cell, column, number, right, whole};
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::count::counted;
@@ -36,22 +39,22 @@ pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
-        UiCommand::Open,
+        Action::Pane(PaneKey::Open),
         "deliver",
         "Deliver the selected message, or fire the selected timer",
     ),
-    bind(CONTEXT, &[char('d')], UiCommand::Drop, "drop", "Drop the selected message"),
+    bind(CONTEXT, &[char('d')], Action::Pane(PaneKey::Drop), "drop", "Drop the selected message"),
     bind(
         CONTEXT,
         &[char('u')],
-        UiCommand::Duplicate,
+        Action::Pane(PaneKey::Duplicate),
         "duplicate",
         "Duplicate the selected message",
     ),
     bind(
         CONTEXT,
         &[char('h')],
-        UiCommand::Hold,
+        Action::Pane(PaneKey::Hold),
         "hold kind",
         "Hold all messages of the selected kind",
     ),
@@ -97,17 +100,17 @@ impl Pane for MessagesPane {
         }
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.list.move_by(to.by(place.height(HEADINGS))),
-            UiCommand::Open => {
+            PaneKey::Go(to) => self.list.move_by(to.by(place.height(HEADINGS))),
+            PaneKey::Open => {
                 if let Some(selected) = self.list.selected() {
                     cx.trigger(selected.input());
                 }
             }
-            UiCommand::Drop => self.send_for_message(cx, ScriptCommand::Drop),
-            UiCommand::Duplicate => self.send_for_message(cx, ScriptCommand::Dup),
-            UiCommand::Hold => {
+            PaneKey::Drop => self.send_for_message(cx, ScriptCommand::Drop),
+            PaneKey::Duplicate => self.send_for_message(cx, ScriptCommand::Dup),
+            PaneKey::Hold => {
                 let selected = self.list.selected_message(cx.view());
                 if let Some(kind) = selected.map(|flight| flight.envelope.message.kind()) {
                     cx.submit(ScriptCommand::Hold(Filter {
@@ -121,11 +124,11 @@ impl Pane for MessagesPane {
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Go(_) => Some(true),
-            UiCommand::Open => Some(self.list.selected().is_some()),
-            UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
+            PaneKey::Go(_) => Some(true),
+            PaneKey::Open => Some(self.list.selected().is_some()),
+            PaneKey::Drop | PaneKey::Duplicate | PaneKey::Hold => {
                 Some(self.list.selected_message(cx.view()).is_some())
             }
             _ => None,
@@ -230,7 +233,7 @@ fn render_nothing(frame: &mut Frame, area: Rect, cx: &Context) {
             ("Nothing is held.", "Propose a command, such as ", Some(Offer::line(welcome::WRITE)))
         }
         (false, _) => {
-            let pause = cx.offer(UiCommand::PauseOrRun, "holds every message");
+            let pause = cx.offer(PlayerAction::PauseOrRun, "holds every message");
             ("Nothing is held.", "", (!cx.stands_still()).then_some(pause))
         }
     };

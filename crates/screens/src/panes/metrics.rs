@@ -7,13 +7,13 @@ use std::iter;
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::counts::{self, Counts};
 use crate::draw::{COPIED_COLUMNS, clock, draw_lines, framed, plain};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::charts::figures;
+use crate::shell::pane_key::PaneKey;
 use crate::text::cell;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::counters::Counters;
@@ -42,14 +42,14 @@ impl Pane for MetricsPane {
         }
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, _cx: &mut Context) -> Handled {
-        let UiCommand::Go(to) = command else { return Handled::Ignored };
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
+        let PaneKey::Go(to) = command else { return Handled::Ignored };
         self.scroll.scroll(to.by(place.height(0)));
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_)).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {

@@ -5,7 +5,6 @@ use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
 use crate::area::take_top;
-use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Ticked};
 use crate::draw::members;
@@ -17,6 +16,8 @@ use crate::keys::table::{ENTER, TableRow, bind};
 use crate::list::ListState;
 use crate::offer::Thing;
 use crate::pane::{Handled, Pane, Placement};
+use crate::shell::action::Action;
+use crate::shell::pane_key::PaneKey;
 use crate::text::{brief, cell, left, listed, number, whole};
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::observe::view::ReplicaView;
@@ -29,7 +30,7 @@ const CONTEXT: KeyContext = KeyContext::Pane("replicas");
 pub(crate) const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
-    UiCommand::Open,
+    Action::Pane(PaneKey::Open),
     "propose",
     "Send new commands to the selected replica",
 )];
@@ -63,19 +64,19 @@ impl Pane for ReplicasPane {
         self.list.keep_in_view(cx.replicas(), place.height(HEADINGS));
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.list.go(to.by(place.height(HEADINGS)), cx.replicas()),
-            UiCommand::Open => cx.open_prompt_at(self.selected()),
+            PaneKey::Go(to) => self.list.go(to.by(place.height(HEADINGS)), cx.replicas()),
+            PaneKey::Open => cx.open_prompt_at(self.selected()),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Go(_) => Some(true),
-            UiCommand::Open => Some(!cx.is_read_only()),
+            PaneKey::Go(_) => Some(true),
+            PaneKey::Open => Some(!cx.is_read_only()),
             _ => None,
         }
     }

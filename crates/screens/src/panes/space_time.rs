@@ -26,18 +26,21 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 
 use crate::area::{SizeClass, take_top};
-use crate::command::{Movement, UiCommand};
 use crate::context::following::Following;
 use crate::context::selection::{FocusedItem, SelectedEvent};
 use crate::context::{Context, Navigation};
 use crate::draw::framed_view;
 use crate::keys::KeyContext;
-use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
+use crate::keys::press::char;
+use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
 use crate::offer::Thing;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::Lanes;
 use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
+use crate::shell::action::Action;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::export::space_time::DiagramPart;
@@ -55,47 +58,71 @@ pub(crate) const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
-        UiCommand::Open,
+        Action::Pane(PaneKey::Open),
         "open",
         "Describe the selected step, or deliver the selected message",
     ),
     bind(
         CONTEXT,
         &[char('h')],
-        UiCommand::Cone,
+        Action::Pane(PaneKey::Cone),
         "dim",
         "Dim the steps that are concurrent with the selected one",
     ),
     bind(
         CONTEXT,
         &[char('+'), char('=')],
-        UiCommand::ZoomIn,
+        Action::Pane(PaneKey::ZoomIn),
         "zoom",
         "Zoom in, with more space for each step",
     ),
-    bind(CONTEXT, &[char('-')], UiCommand::ZoomOut, "", "Zoom out, with less space for each step"),
+    bind(
+        CONTEXT,
+        &[char('-')],
+        Action::Pane(PaneKey::ZoomOut),
+        "",
+        "Zoom out, with less space for each step",
+    ),
     bind(
         CONTEXT,
         &[char('b')],
-        UiCommand::Fold,
+        Action::Pane(PaneKey::Fold),
         "fold",
         "Show the deliveries of a broadcast in one row",
     ),
-    bind(CONTEXT, &[char('H')], UiCommand::HideLane, "hide lane", "Hide the selected lane"),
-    bind(CONTEXT, &[char('A')], UiCommand::ShowLanes, "show lanes", "Show all lanes again"),
-    bind(CONTEXT, &[char('d')], UiCommand::Drop, "drop", "Drop the selected message"),
+    bind(
+        CONTEXT,
+        &[char('H')],
+        Action::Pane(PaneKey::HideLane),
+        "hide lane",
+        "Hide the selected lane",
+    ),
+    bind(
+        CONTEXT,
+        &[char('A')],
+        Action::Pane(PaneKey::ShowLanes),
+        "show lanes",
+        "Show all lanes again",
+    ),
+    bind(CONTEXT, &[char('d')], Action::Pane(PaneKey::Drop), "drop", "Drop the selected message"),
     bind(
         CONTEXT,
         &[char('u')],
-        UiCommand::Duplicate,
+        Action::Pane(PaneKey::Duplicate),
         "duplicate",
         "Duplicate the selected message",
     ),
-    bind(CONTEXT, &[LEFT], UiCommand::Go(Movement::Left), "", "Select the lane on the left"),
+    bind(
+        CONTEXT,
+        &[LEFT],
+        Action::Pane(PaneKey::Go(Movement::Left)),
+        "",
+        "Select the lane on the left",
+    ),
     bind(
         CONTEXT,
         &[RIGHT, char('l')],
-        UiCommand::Go(Movement::Right),
+        Action::Pane(PaneKey::Go(Movement::Right)),
         "",
         "Select the lane on the right",
     ),
@@ -259,38 +286,38 @@ impl Pane for SpaceTimePane {
         cx.selection.input = held.map(|flight| PendingInput::Deliver(flight.envelope.id));
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.go(to, place, cx),
-            UiCommand::Open => self.open(cx),
-            UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
+            PaneKey::Go(to) => self.go(to, place, cx),
+            PaneKey::Open => self.open(cx),
+            PaneKey::Drop | PaneKey::Duplicate | PaneKey::Hold => {
                 change_message(command, cx);
             }
-            UiCommand::Cone => self.rows.cone = !self.rows.cone,
-            UiCommand::Fold => self.rows.fold(),
-            UiCommand::ZoomIn | UiCommand::ZoomOut => {
-                self.rows.zoom_by(command == UiCommand::ZoomIn);
+            PaneKey::Cone => self.rows.cone = !self.rows.cone,
+            PaneKey::Fold => self.rows.fold(),
+            PaneKey::ZoomIn | PaneKey::ZoomOut => {
+                self.rows.zoom_by(command == PaneKey::ZoomIn);
             }
-            UiCommand::HideLane => self.rows.hide(cx.replicas()),
-            UiCommand::ShowLanes => self.rows.show_all(),
+            PaneKey::HideLane => self.rows.hide(cx.replicas()),
+            PaneKey::ShowLanes => self.rows.show_all(),
             _ => return Handled::Ignored,
         }
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Open => Some(!self.rows.rows().is_empty()),
-            UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
+            PaneKey::Open => Some(!self.rows.rows().is_empty()),
+            PaneKey::Drop | PaneKey::Duplicate | PaneKey::Hold => {
                 Some(cx.selection.flight(cx.view()).is_some())
             }
-            UiCommand::ShowLanes => Some(!self.rows.hidden().is_empty()),
-            UiCommand::Go(_)
-            | UiCommand::Cone
-            | UiCommand::Fold
-            | UiCommand::ZoomIn
-            | UiCommand::ZoomOut
-            | UiCommand::HideLane => Some(true),
+            PaneKey::ShowLanes => Some(!self.rows.hidden().is_empty()),
+            PaneKey::Go(_)
+            | PaneKey::Cone
+            | PaneKey::Fold
+            | PaneKey::ZoomIn
+            | PaneKey::ZoomOut
+            | PaneKey::HideLane => Some(true),
             _ => None,
         }
     }
@@ -372,12 +399,12 @@ impl Pane for SpaceTimePane {
 }
 
 /// Drops or duplicates the selected message, or holds all messages of its kind.
-fn change_message(command: UiCommand, cx: &mut Context) {
+fn change_message(command: PaneKey, cx: &mut Context) {
     let Some(flight) = cx.selection.flight(cx.view()) else { return };
     let message = MessageSelector::Id(flight.envelope.id);
     let command = match command {
-        UiCommand::Drop => ScriptCommand::Drop(message),
-        UiCommand::Duplicate => ScriptCommand::Dup(message),
+        PaneKey::Drop => ScriptCommand::Drop(message),
+        PaneKey::Duplicate => ScriptCommand::Dup(message),
         _ => {
             let kind = flight.envelope.message.kind();
             ScriptCommand::Hold(Filter { kind: Some(kind), ..Filter::default() })

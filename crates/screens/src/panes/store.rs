@@ -6,12 +6,12 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::take_top;
-use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
 use crate::draw::{draw_lines, framed};
 use crate::glyphs;
 use crate::list::ListState;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, whole};
 use epaxos_core::observe::count::counted;
@@ -73,14 +73,14 @@ impl Pane for StorePane {
         }
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
-        let UiCommand::Go(to) = command else { return Handled::Ignored };
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+        let PaneKey::Go(to) = command else { return Handled::Ignored };
         self.list.go(to.by(place.height(HEADINGS)), self.keys(cx).len());
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_)).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {

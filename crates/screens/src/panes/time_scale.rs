@@ -11,7 +11,7 @@ use std::time::Duration;
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
-use crate::context::{Context, ShownCluster};
+use crate::context::Context;
 use crate::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
 use crate::pane::{Pane, Placement};
 use crate::text;
@@ -61,7 +61,7 @@ fn lane(cx: &Context, at: ReplicaId, id: InstanceId, proposed: Time) -> Option<T
     let cause = first.cause.and_then(|cause| cx.view().log.get(cause));
     let cause = cause.filter(|cause| cause.step.replica == id.replica);
     let sent = cause.map_or(Duration::ZERO, |cause| cause.step.now.since(proposed));
-    let arrived = if cx.settings.cluster == ShownCluster::Own {
+    let arrived = if !cx.kind.is_attached() {
         first.step.now.since(proposed)
     } else {
         // The clocks of separate processes start at different times.

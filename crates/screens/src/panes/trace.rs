@@ -7,7 +7,6 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::Line;
 
-use crate::command::UiCommand;
 use crate::context::following::Following;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
@@ -18,6 +17,8 @@ use crate::keys::table::{ENTER, TableRow, bind};
 use crate::offer::Offer;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::trace::list::TraceList;
+use crate::shell::action::Action;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use crate::text::{cell, whole};
 use crate::theme::Theme;
@@ -30,8 +31,13 @@ use epaxos_protocol::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("trace");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] =
-    &[bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the instance of the selected line")];
+pub(crate) const KEYS: &[TableRow] = &[bind(
+    CONTEXT,
+    &[ENTER],
+    Action::Pane(PaneKey::Open),
+    "open",
+    "Show the instance of the selected line",
+)];
 
 /// The list of trace lines.
 #[derive(Clone, Debug, Default)]
@@ -54,10 +60,10 @@ impl Pane for TracePane {
         self.list.keep_in_view(cx.view(), place.height(0));
     }
 
-    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.list.move_by(cx.view(), to.by(place.height(0))),
-            UiCommand::Open => match self.list.selected(cx.view()).and_then(TraceLine::instance) {
+            PaneKey::Go(to) => self.list.move_by(cx.view(), to.by(place.height(0))),
+            PaneKey::Open => match self.list.selected(cx.view()).and_then(TraceLine::instance) {
                 Some(instance) => cx.selection.select(instance),
                 None => cx.notify("this line has no single instance", Severity::Plain),
             },
@@ -66,10 +72,10 @@ impl Pane for TracePane {
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::Go(_) => Some(true),
-            UiCommand::Open => Some(self.list.selected(cx.view()).is_some()),
+            PaneKey::Go(_) => Some(true),
+            PaneKey::Open => Some(self.list.selected(cx.view()).is_some()),
             _ => None,
         }
     }

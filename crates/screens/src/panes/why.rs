@@ -2,11 +2,11 @@
 
 use ratatui::Frame;
 
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::{answer, draw_lines, framed, offers};
 use crate::keys::KeyContext;
 use crate::pane::{Handled, Pane, Placement};
+use crate::shell::pane_key::PaneKey;
 
 /// The pane. It has no own state, because the window with the answer shows the same question.
 #[derive(Clone, Copy, Debug, Default)]
@@ -21,14 +21,14 @@ impl Pane for WhyPane {
         &["Why"]
     }
 
-    fn handle(&mut self, command: UiCommand, _place: Placement, cx: &mut Context) -> Handled {
-        let UiCommand::Go(to) = command else { return Handled::Ignored };
+    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut Context) -> Handled {
+        let PaneKey::Go(to) = command else { return Handled::Ignored };
         cx.move_in_answer(to);
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_)).then_some(true)
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {

@@ -1,21 +1,21 @@
 //! Lessons and challenges as lines of text.
 
-use crate::app::App;
-use crate::command::UiCommand;
 use crate::context::Context;
+use crate::context::MonitorSettings;
+use crate::context::challenge::fewest_moves;
 use crate::context::challenge::{ActiveChallenge, verdict};
+use crate::context::course::active::ActiveLesson;
+use crate::context::course::list::Lessons;
+use crate::context::course::list::ListRow;
 use crate::draw::markup::plain;
-use crate::offer::OfferAction;
-use crate::panes::lesson::active::ActiveLesson;
 use crate::plain::views::left_out;
-use crate::prose::Block;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::explain::sentence;
 use epaxos_core::observe::view::View;
 
 /// What the user has been told last.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) enum Course {
+pub(super) enum Told {
     #[default]
     Nothing,
     List,
@@ -31,19 +31,18 @@ pub(super) enum Course {
     },
 }
 
-impl Course {
+impl Told {
     /// Returns what is new in the list, the challenge or the lesson. A lesson goes on to its next question.
-    pub(crate) fn news(&mut self, app: &mut App) -> Vec<String> {
-        let pane = &app.screens.panes.lesson;
-        if pane.listed().is_some() {
+    pub(crate) fn news(&mut self, cx: &mut Context) -> Vec<String> {
+        if let Some(lessons) = cx.course.lessons.as_ref().filter(|lessons| lessons.listing) {
             let is_new = std::mem::replace(self, Self::List) != Self::List;
-            return if is_new { list(&pane.blocks(&app.context)) } else { Vec::new() };
+            return if is_new { list(lessons, &cx.settings) } else { Vec::new() };
         }
-        if let Some(active) = pane.shown_challenge(&app.context) {
-            return self.of_challenge(active, &app.context);
+        if let Some(active) = cx.course.shown_challenge() {
+            return self.of_challenge(active, cx);
         }
         let mut lines = Vec::new();
-        while let Some(active) = app.screens.panes.lesson.shown_lesson() {
+        while let Some(active) = cx.lesson() {
             lines.extend(self.of_page(active));
             match active.question() {
                 Some((question, Some(chosen))) => {
@@ -53,18 +52,18 @@ impl Course {
                 None if !active.is_complete() => {}
                 _ => return lines,
             }
-            turn_page(app);
+            turn_page(cx);
         }
         *self = Self::Nothing;
         lines
     }
 
     /// Returns the remaining pages of the lesson, without answers.
-    pub(crate) fn rest_of_lesson(&mut self, app: &mut App) -> Vec<String> {
+    pub(crate) fn rest_of_lesson(&mut self, cx: &mut Context) -> Vec<String> {
         let mut lines = Vec::new();
-        while app.screens.panes.lesson.shown_lesson().is_some_and(|active| !active.is_complete()) {
-            turn_page(app);
-            lines.extend(self.news(app));
+        while cx.lesson().is_some_and(|active| !active.is_complete()) {
+            turn_page(cx);
+            lines.extend(self.news(cx));
         }
         lines
     }
@@ -145,23 +144,34 @@ impl Course {
 }
 
 /// Goes to the next page. The first attempts may only leave the user's branch, or remind of the question.
-fn turn_page(app: &mut App) {
-    let page = |app: &App| app.screens.panes.lesson.shown_lesson().map(|active| active.page);
-    let before = page(app);
-    while page(app) == before {
-        app.execute(UiCommand::NextPart);
-        app.settle();
+fn turn_page(cx: &mut Context) {
+    let page = |cx: &Context| cx.lesson().map(|active| active.page);
+    let before = page(cx);
+    while page(cx) == before {
+        cx.go_on();
+        cx.sync();
     }
 }
 
 /// Returns the command that opens each item of the list, with its title.
-fn list(blocks: &[Block]) -> Vec<String> {
-    let items = blocks.iter().flat_map(Block::controls).filter_map(|offer| {
-        let OfferAction::Type(lines) = &offer.action else { return None };
-        let title = offer.label.trim_start_matches(|sign: char| !sign.is_alphabetic());
-        Some(format!("{}: {title}", lines.concat()))
-    });
-    items.collect()
+fn list(lessons: &Lessons, settings: &MonitorSettings) -> Vec<String> {
+    let item = |row| match row {
+        ListRow::Lesson(index) => {
+            format!("learn {}: {}", index + 1, lessons.entries[index].lesson.title)
+        }
+        ListRow::Challenge(index) => {
+            let entry = &lessons.challenges[index];
+            format!("challenge {}: {}", entry.name, entry.challenge.opening().title)
+        }
+    };
+    let has_won =
+        lessons.challenges.iter().any(|own| fewest_moves(&own.challenge, settings).is_some());
+    lessons
+        .rows()
+        .into_iter()
+        .map(item)
+        .chain(has_won.then(|| "hand in: hand in".to_owned()))
+        .collect()
 }
 
 /// Returns a sentence for each step from the one with this number on.

@@ -1,6 +1,5 @@
 //! The four views as text: the logs, the dependency graph, the trace and the metrics.
 
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::graph::order::InstanceOrder;
 use crate::graph::relation::named;
@@ -8,21 +7,23 @@ use crate::ids::{PaneId, Screen};
 use crate::panes::logs::column::Column;
 use crate::panes::metrics;
 use crate::shell::action::Action;
+use crate::shell::action::ScreenAction;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::{ReplicaView, View};
 use epaxos_protocol::instance::Phase;
 
 /// Returns the screen or the pane that an action shows, if it has a form without pictures.
 pub(super) fn as_text(action: &Action, cx: &Context) -> Option<Vec<String>> {
+    let Action::Screen(action) = action else { return None };
     Some(match action {
-        Action::Key(UiCommand::Show(Screen::Overview)) => {
+        ScreenAction::Show(Screen::Overview) => {
             [logs(cx.view()), graph(cx), trace(cx.view()), metrics::as_text(cx)]
                 .join(&String::new())
         }
-        Action::Enlarge(PaneId::Logs) => logs(cx.view()),
-        Action::Key(UiCommand::Show(Screen::Graph)) | Action::Enlarge(PaneId::Graph) => graph(cx),
-        Action::Enlarge(PaneId::Trace) => trace(cx.view()),
-        Action::Key(UiCommand::Show(Screen::Metrics)) | Action::Enlarge(PaneId::Counters) => {
+        ScreenAction::Enlarge(PaneId::Logs) => logs(cx.view()),
+        ScreenAction::Show(Screen::Graph) | ScreenAction::Enlarge(PaneId::Graph) => graph(cx),
+        ScreenAction::Enlarge(PaneId::Trace) => trace(cx.view()),
+        ScreenAction::Show(Screen::Metrics) | ScreenAction::Enlarge(PaneId::Counters) => {
             metrics::as_text(cx)
         }
         _ => return None,

@@ -7,7 +7,7 @@ use crate::offer::Offer;
 /// Returns what the empty prompt suggests to try next.
 pub(super) fn next_steps(app: &App) -> Vec<Offer> {
     if app.is_at_empty_prompt() && of_selection(app).is_none() {
-        things::next_steps(&app.context)
+        things::next_steps(&app.monitor.context)
     } else {
         Vec::new()
     }
@@ -15,8 +15,8 @@ pub(super) fn next_steps(app: &App) -> Vec<Offer> {
 
 /// Returns the name of what the focused pane has selected, and its offers.
 pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
-    let cx = &app.context;
-    let is_shown = app.mode == Mode::Normal || app.has_pointed && app.is_at_empty_prompt();
+    let cx = &app.monitor.context;
+    let is_shown = app.mode == Mode::Normal || app.pointer.has_pointed && app.is_at_empty_prompt();
     if !is_shown || app.overlay.is_some() || cx.is_read_only() {
         return None;
     }

@@ -8,7 +8,6 @@ use ratatui::text::Line;
 
 use crate::app::{App, Mode};
 use crate::area::{split, take_bottom};
-use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::context::showing::Showing;
 use crate::draw::{draw_lines, offers, reason, situation};
@@ -17,11 +16,13 @@ use crate::overlay::Overlay;
 use crate::prompt::Prompt;
 use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use crate::render::narration;
+use crate::shell::action::CourseAction;
+use crate::shell::pane_key::EditKey;
 use crate::text;
 
 /// Draws the last message at the end of an area, and the narration above it.
 pub(crate) fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     let (sentence, style) = sentence(app, frame.area()).unwrap_or_default();
     let lines = lines(&sentence, area.width, app);
     let used = lines.last().map_or(0, |line| text::width(line));
@@ -55,18 +56,18 @@ impl App {
 
 fn sentence(app: &App, screen: Rect) -> Option<(String, Style)> {
     message_with_tips(app)
-        .or_else(|| remark(app, screen, app.screens.narration_rows(screen, &app.context)))
+        .or_else(|| remark(app, screen, app.screens.narration_rows(screen, &app.monitor.context)))
 }
 
 fn message_with_tips(app: &App) -> Option<(String, Style)> {
-    if app.tips.is_empty() || app.context.is_in_demo() {
+    if app.monitor.tips.is_empty() || app.monitor.context.is_in_demo() {
         return message(app);
     }
-    let tips = app.tips.join("; ");
+    let tips = app.monitor.tips.join("; ");
     // Below a window, a single row is visible.
     Some(match message(app).filter(|_| app.overlay.is_none()) {
         Some((said, style)) => (format!("{said}; {tips}"), style),
-        None => (tips, app.context.theme().text()),
+        None => (tips, app.monitor.context.theme().text()),
     })
 }
 
@@ -85,7 +86,12 @@ fn lines(sentence: &str, width: u16, app: &App) -> Vec<String> {
 /// Returns the answers before a message, the newest first, as many as fit.
 fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
     let mut fitting = None;
-    for answer in app.context.feedback.answers.beside(app.context.timeline.shown_source(), message)
+    for answer in app
+        .monitor
+        .context
+        .feedback
+        .answers
+        .beside(app.monitor.context.timeline.shown_source(), message)
     {
         let answer = text::cut(answer, EARLIER_ANSWER_MAX);
         let longer = match &fitting {
@@ -103,8 +109,8 @@ fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
 /// Returns the answers before the last message, for a web page. A screen reader does not repeat an item.
 pub(crate) fn earlier_block(app: &App) -> Option<Block> {
     let (sentence, _) = message(app).unwrap_or_default();
-    let words = earlier(app, &sentence, app.context.surface.area.width.into())?;
-    Some(Block::new(BlockKind::Item, [Piece::Text(words, app.context.theme().dim())]))
+    let words = earlier(app, &sentence, app.monitor.context.surface.area.width.into())?;
+    Some(Block::new(BlockKind::Item, [Piece::Text(words, app.monitor.context.theme().dim())]))
 }
 
 /// The least columns around and between a message and the earlier answers.
@@ -115,7 +121,8 @@ const EARLIER_ANSWER_MAX: usize = 40;
 
 /// Returns the last message, for a web page.
 pub(crate) fn block(app: &App) -> Option<Block> {
-    let (sentence, style) = message(app).or_else(|| remark(app, app.context.surface.area, 1))?;
+    let (sentence, style) =
+        message(app).or_else(|| remark(app, app.monitor.context.surface.area, 1))?;
     Some(
         Block::paragraph(text::cut(&sentence, UNWRAPPED), style)
             .with_offers(offers_in_messages(app)),
@@ -127,7 +134,7 @@ const SENTENCE_ROWS: usize = 8;
 
 /// Returns an error in the typed line, the result of a command, or the news of a watch.
 fn message(app: &App) -> Option<(String, Style)> {
-    let (cx, theme) = (&app.context, app.context.theme());
+    let (cx, theme) = (&app.monitor.context, app.monitor.context.theme());
     if let (Showing::Demo, Some(demo)) = (cx.showing(), &cx.demo) {
         return Some((demo.sentence.clone(), theme.strong()));
     }
@@ -147,7 +154,7 @@ fn message(app: &App) -> Option<(String, Style)> {
 /// Returns the line without a message: the effect of the message or timer under the cursor, a fault that
 /// stops the cluster, or the state of the selected instance. It omits what the narration or a pane says.
 fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style)> {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     if narration_rows > 1 && !app.screens.shows_challenge(cx) {
         return None;
     }
@@ -166,8 +173,8 @@ fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style
 
 /// Returns the offers that messages make in their words.
 fn offers_in_messages(app: &App) -> Vec<Offer> {
-    let cx = &app.context;
-    let stop = cx.has_job().then(|| cx.offer(UiCommand::Back, "stops it"));
-    let lessons = cx.offer(UiCommand::Lesson, "returns to the lessons");
+    let cx = &app.monitor.context;
+    let stop = cx.is_replaying().then(|| cx.offer(EditKey::Back, "stops it"));
+    let lessons = cx.offer(CourseAction::Return, "returns to the lessons");
     stop.into_iter().chain([lessons]).chain(situation::offer(cx)).collect()
 }

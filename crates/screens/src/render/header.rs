@@ -6,16 +6,19 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::split;
-use crate::command::UiCommand;
+use crate::context::RunKind;
 use crate::context::lesson_step::Quiz;
 use crate::context::showing::Showing;
-use crate::context::{Context, ShownCluster, reach};
+use crate::context::{Context, reach};
 use crate::draw::situation::spaced;
 use crate::draw::{clock, members, offers, welcome};
 use crate::glyphs;
 use crate::ids::Screen;
 use crate::offer::Offer;
 use crate::prose::{Block, BlockKind, Piece};
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::ScreenAction;
 use crate::text;
 use crate::text::listed;
 use epaxos_core::observe::count::counted;
@@ -201,7 +204,7 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
     let mut facts = Vec::from_iter(epoch(cx));
     let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
     let setting = |text: &str| HeaderFact::new(Rank::Condition, text, theme.strong());
-    let activity = cx.requests().activity();
+    let activity = cx.requests().activity().or_else(|| cx.jobs.activity());
     facts.extend(activity.or_else(|| cx.timeline.live_or_shown().requests.activity()).map(notable));
     facts.extend(view.config.external.then(|| setting("INFERRED")));
     let steps = if cx.showing().is_live() {
@@ -244,17 +247,17 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
     if let Some(sites) = &view.conditions.topology {
         facts.push(setting(topology::name_of(sites).unwrap_or("distant sites")));
     }
-    match cx.settings.cluster {
-        ShownCluster::Own => {}
-        ShownCluster::Attached => facts.push(setting("ATTACHED")),
-        ShownCluster::ReadOnly => facts.push(setting("READ-ONLY")),
+    match cx.kind {
+        RunKind::Attached => facts.push(setting("ATTACHED")),
+        RunKind::ReadOnly => facts.push(setting("READ-ONLY")),
+        _ => {}
     }
     // A branch runs in the simulator, and stores nothing.
-    if cx.settings.has_data && cx.timeline.position().0 == BranchId::MAIN {
+    if cx.kind.hosting().has_data && cx.timeline.position().0 == BranchId::MAIN {
         facts.push(setting("ON DISK").or("DATA ON DISK"));
     }
     facts.extend(view.conditions_by.as_ref().map(|by| notable(format!("conditions set by {by}"))));
-    facts.extend(cx.settings.insecure.then(|| notable("INSECURE".to_owned())));
+    facts.extend(cx.kind.hosting().insecure.then(|| notable("INSECURE".to_owned())));
     let skipped = view.replicas.iter().filter_map(|replica| replica.throttled);
     if let Some(steps) = skipped.reduce(|sum, steps| sum + steps) {
         let long = format!("EVENTS SKIPPED: {}", counted(steps, "step"));
@@ -504,8 +507,11 @@ pub(crate) fn tab_block(shown: Screen, cx: &Context) -> Block {
 }
 
 fn tab_offer(screen: Screen, cx: &Context) -> Offer {
-    let command =
-        if screen == Screen::Lesson { UiCommand::Lesson } else { UiCommand::Show(screen) };
+    let command = if screen == Screen::Lesson {
+        Action::Course(CourseAction::Return)
+    } else {
+        Action::Screen(ScreenAction::Show(screen))
+    };
     cx.offer(command, screen.name())
 }
 
@@ -518,10 +524,10 @@ fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
         let tab = if selected { format!("[{name}]") } else { format!("{space}{name}{space}") };
         (screen, tab)
     };
-    let is_offered = |screen| cx.front_end().offers_key(UiCommand::Show(screen));
+    let is_offered = |screen| cx.front_end().performs(&ScreenAction::Show(screen).into());
     let numbered: Vec<_> = (1..).zip(Screen::TABS).filter(|(_, it)| is_offered(*it)).collect();
     let mut tabs: Vec<_> = numbered.iter().copied().map(tab).collect();
-    if !cx.settings.has_lessons {
+    if !cx.kind.is_course() {
         return tabs;
     }
     tabs.push(tab((9, Screen::Lesson)));

@@ -18,7 +18,7 @@ use epaxos_core::observe::epochs::ChangePhase;
 
 /// Draws the narration. On the screens beside the stage, it has a frame.
 pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     let mut rows = area.inner(Margin::new(1, 0));
     let is_challenge = app.screens.shows_challenge(cx);
     if app.screens.shown != Screen::Overview && !is_challenge {

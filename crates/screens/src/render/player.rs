@@ -6,12 +6,15 @@ use ratatui::text::{Line, Span};
 
 use crate::app::App;
 use crate::area::split;
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::glyphs;
 use crate::ids::Screen;
 use crate::offer::{Offer, OfferAction};
 use crate::render::timeline;
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::PastAction;
+use crate::shell::action::PlayerAction;
 use crate::text;
 
 /// A control, from left to right.
@@ -30,23 +33,24 @@ impl Control {
         [Self::Back, Self::Play, Self::Step, Self::Slower, Self::Faster, Self::Now];
 
     /// On the page of a lesson, a step is one of the lesson.
-    pub(crate) fn command(self, app: &App) -> UiCommand {
-        let turns_pages = app.screens.shown == Screen::Lesson && app.context.showing().is_lesson();
+    pub(crate) fn command(self, app: &App) -> Action {
+        let turns_pages =
+            app.screens.shown == Screen::Lesson && app.monitor.context.showing().is_lesson();
         match self {
-            Self::Back if turns_pages => UiCommand::PreviousPart,
-            Self::Step if turns_pages => UiCommand::NextPart,
-            Self::Back => UiCommand::StepBack,
-            Self::Step => UiCommand::Step,
-            Self::Play => UiCommand::PauseOrRun,
-            Self::Slower => UiCommand::Slower,
-            Self::Faster => UiCommand::Faster,
-            Self::Now => UiCommand::Now,
+            Self::Back if turns_pages => Action::Course(CourseAction::Previous),
+            Self::Step if turns_pages => Action::Course(CourseAction::Next),
+            Self::Back => Action::Past(PastAction::StepBack),
+            Self::Step => Action::Player(PlayerAction::Step),
+            Self::Play => Action::Player(PlayerAction::PauseOrRun),
+            Self::Slower => Action::Player(PlayerAction::Slower),
+            Self::Faster => Action::Player(PlayerAction::Faster),
+            Self::Now => Action::NOW,
         }
     }
 
     /// Returns the offer, with the first key that works now and fits its cells.
     pub(crate) fn offer(self, app: &App) -> Offer {
-        let cx = &app.context;
+        let cx = &app.monitor.context;
         let command = self.command(app);
         let label = match self {
             Self::Back => "back",
@@ -57,7 +61,7 @@ impl Control {
             Self::Faster => "faster",
             Self::Now => "now",
         };
-        let mut keys = cx.surface.key_route.all_keys_for(command, &cx.settings).into_iter();
+        let mut keys = cx.surface.key_route.all_keys_for(&command, &cx.settings).into_iter();
         let key = keys.find(|key| text::width(&key.to_string()) <= self.key_columns());
         Offer::new(label, Vec::from_iter(key), OfferAction::Execute(command))
     }
@@ -100,11 +104,11 @@ impl Control {
 
 /// Draws the controls, and the speed between them.
 pub(super) fn render_controls(frame: &mut Frame, row: Rect, app: &App) {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     let theme = cx.theme();
     for control in Control::ALL {
         let offer = control.offer(app);
-        let is_ready = app.can_execute(control.command(app));
+        let is_ready = app.allows(&control.command(app));
         let styles = if is_ready { [theme.accent(), theme.strong()] } else { [theme.dim(); 2] };
         let parts = control.face(&offer, cx).into_iter().zip(styles);
         let line: Line = parts.map(|(part, style)| Span::styled(part, style)).collect();
@@ -132,10 +136,10 @@ pub(crate) fn track(row: Rect, cx: &Context) -> Rect {
 }
 
 /// Returns the command of the control at a position, even if it is dim.
-pub(crate) fn command_at(at: Position, app: &App) -> Option<UiCommand> {
-    let row = app.screens.layout(&app.context).timeline;
+pub(crate) fn command_at(at: Position, app: &App) -> Option<Action> {
+    let row = app.screens.layout(&app.monitor.context).timeline;
     let control = Control::ALL.into_iter().find(|control| control.area(row).contains(at))?;
-    (!app.context.front_end().is_in_browser()).then(|| control.command(app))
+    (!app.monitor.context.front_end().is_in_browser()).then(|| control.command(app))
 }
 
 fn speed(cx: &Context, columns: usize) -> String {

@@ -8,7 +8,6 @@ use unicode_segmentation::UnicodeSegmentation;
 
 use crate::app::{App, Mode};
 use crate::area::split;
-use crate::command::UiCommand;
 use crate::context::failed_test::shows_only_messages;
 use crate::draw::{guide, offers};
 use crate::offer::Offer;
@@ -16,11 +15,12 @@ use crate::prompt::Prompt;
 use crate::render::actions::{next_steps, of_selection};
 use crate::render::hints;
 use crate::screens::layout::has_key_bar;
+use crate::shell::action::ScreenAction;
 use crate::text;
 
 /// Draws the prompt, or the filter while one is typed.
 pub(crate) fn render(frame: &mut Frame, area: Rect, app: &App) {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     let theme = cx.theme();
     if area.is_empty() {
         return;
@@ -50,37 +50,37 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, app: &App) {
             Line::styled(text::cut(&sentence, rest.width.into()), theme.dim()),
             rest,
         );
-        let example = app.echoed.is_none().then(|| Offer::line(&guide::hint(cx).1));
+        let example = app.pointer.echoed.is_none().then(|| Offer::line(&guide::hint(cx).1));
         offers::mark(frame, rest, example, cx);
     }
 }
 
 /// Draws the row while the panes have the keys. It must not look like a prompt.
 fn render_without_keys(frame: &mut Frame, area: Rect, app: &App) {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     let draft = app.prompt.text();
-    let prompt =
-        cx.offer(UiCommand::OpenPrompt, if draft.is_empty() { "to type" } else { "to continue" });
+    let prompt = cx
+        .offer(ScreenAction::OpenPrompt, if draft.is_empty() { "to type" } else { "to continue" });
     let end = if draft.is_empty() { ".".to_owned() } else { format!(": {draft}") };
     let object = if draft.is_empty() { " a command" } else { "" };
     let long = format!("The panes have focus. Press {}{object}{end}", prompt.text());
     let short = if draft.is_empty() { prompt.text() } else { format!("{}{end}", prompt.text()) };
     let least = echo(app).unwrap_or(short);
     let rest = render_offers(frame, split(area, 1).1, text::width(&least), app);
-    let is_long = app.echoed.is_none() && text::width(&long) <= usize::from(rest.width);
+    let is_long = app.pointer.echoed.is_none() && text::width(&long) <= usize::from(rest.width);
     let sentence = text::cut(if is_long { &long } else { &least }, rest.width.into());
     frame.render_widget(Line::styled(sentence, cx.theme().dim()), rest);
     offers::mark(frame, rest, [prompt], cx);
 }
 
 pub(crate) fn echo(app: &App) -> Option<String> {
-    app.echoed.as_ref().map(|lines| format!("Your click: {lines}"))
+    app.pointer.echoed.as_ref().map(|lines| format!("Your click: {lines}"))
 }
 
 /// Draws the offers of the selection at the end of the row, and before them the next steps that leave
 /// `reserved` columns free. Returns the free part.
 fn render_offers(frame: &mut Frame, area: Rect, reserved: usize, app: &App) -> Rect {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     if cx.is_in_demo() || app.filter_line().is_some() {
         return area;
     }
@@ -112,7 +112,7 @@ fn render_offers(frame: &mut Frame, area: Rect, reserved: usize, app: &App) -> R
 
 /// Returns what an empty text field suggests.
 pub(crate) fn suggestion(app: &App) -> String {
-    let cx = &app.context;
+    let cx = &app.monitor.context;
     let sentence = match app.mode {
         Mode::Filter(_) => "kind= from= to= key= path= replica= instance= since=#40 !not word",
         _ if cx.demo.is_some() => "",
@@ -142,7 +142,7 @@ pub(crate) fn suggestion(app: &App) -> String {
 }
 
 fn render_line(frame: &mut Frame, area: Rect, app: &App, label: &str, prompt: &Prompt) {
-    let theme = app.context.theme();
+    let theme = app.monitor.context.theme();
     let room = usize::from(area.width).saturating_sub(text::width(label) + 1);
     let scroll = prompt.scroll(room);
     let mut spans = vec![Span::styled(label.to_owned(), theme.title(true))];
@@ -164,7 +164,7 @@ fn render_line(frame: &mut Frame, area: Rect, app: &App, label: &str, prompt: &P
 
 /// Returns the visible part of the text, with errors underlined.
 fn visible(app: &App, prompt: &Prompt, scroll: usize, room: usize) -> Vec<Span<'static>> {
-    let theme = app.context.theme();
+    let theme = app.monitor.context.theme();
     let text = prompt.text();
     let blamed = prompt.error().map(|error| error.span);
     let wrong = theme.bad().add_modifier(ratatui::style::Modifier::UNDERLINED);
@@ -193,7 +193,7 @@ fn visible(app: &App, prompt: &Prompt, scroll: usize, room: usize) -> Vec<Span<'
 }
 
 fn candidates(app: &App, prompt: &Prompt, room: usize) -> Vec<Span<'static>> {
-    let theme = app.context.theme();
+    let theme = app.monitor.context.theme();
     if app.mode != Mode::Prompt || prompt.error().is_some() {
         return Vec::new();
     }

@@ -5,11 +5,11 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Clear;
 
 use crate::area::{split, take_bottom};
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::offers;
 use crate::ids::{PaneId, Screen};
 use crate::screens::Screens;
+use crate::shell::action::ScreenAction;
 
 impl Screens {
     /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does.
@@ -53,10 +53,10 @@ impl Screens {
     pub(super) fn render_way_back(&self, frame: &mut Frame, mut area: Rect, cx: &Context) {
         let offer = match self.shown {
             // The number of this screen would list the lessons.
-            Screen::Lesson => cx.offer(UiCommand::Zoom, "all panes"),
+            Screen::Lesson => cx.offer(ScreenAction::Zoom, "all panes"),
             screen => {
                 let label = format!("back to {}", screen.name().to_lowercase());
-                cx.offer(UiCommand::Show(screen), label)
+                cx.offer(ScreenAction::Show(screen), label)
             }
         };
         let (_, edge) = split(take_bottom(&mut area, 1), 1);

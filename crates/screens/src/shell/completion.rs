@@ -47,17 +47,17 @@ pub fn candidates(line: &str, known: &KnownNames) -> (usize, Vec<String>) {
     (start, candidates)
 }
 
-/// Returns the names that begin with a text: first those of scripts, and last those of keys. An alias counts
+/// Returns the names that begin with a text: first those of scripts. An alias counts
 /// only if no name does.
 fn names(begun: &str, known: &KnownNames) -> Vec<String> {
     let is_offered = |row: &&Row| !known.withheld.contains(&row.name());
     let mut rows: Vec<&Row> =
         Row::all().filter(|row| row.name().starts_with(begun)).filter(is_offered).collect();
     if rows.is_empty() && !begun.ends_with(' ') {
-        let aliases = Row::all().filter(is_offered).flat_map(Row::other_names);
+        let aliases = Row::all().filter(is_offered).flat_map(|row| row.aliases.iter().copied());
         return aliases.filter(|alias| alias.starts_with(begun)).map(str::to_owned).collect();
     }
-    rows.sort_by_key(|row| (!row.is_script(), row.is_only_key()));
+    rows.sort_by_key(|row| !row.is_script());
     rows.iter().map(|row| row.name().to_owned()).collect()
 }
 
@@ -100,10 +100,7 @@ mod tests {
 
     #[test]
     fn the_candidates_depend_on_the_command_and_the_position() {
-        assert_eq!(
-            offered("st"),
-            ["step", "status", "stop", "stores", "step-all", "step-back", "start", "store"]
-        );
+        assert_eq!(offered("st"), ["step", "status", "stop", "start", "stage", "store"]);
         assert_eq!(offered("deliver a"), ["all"]);
         assert_eq!(offered("rew"), ["rewind"]);
         assert_eq!(offered("help fau"), ["faults"]);
@@ -140,7 +137,6 @@ mod tests {
         assert_eq!(offered("delay 20ms f"), ["from="]);
         assert_eq!(offered("delay 20ms to=R1 ins"), ["instance="]);
         assert_eq!(offered("heal "), ["R0", "R1", "R2"]);
-        assert_eq!(offered("wal"), ["walk", "walk-forward", "walk-back"]);
         assert_eq!(offered("why "), ["R0.1", "R0.0", "R0-5", "entry="]);
         assert_eq!(offered("why R0.1 be"), ["before="]);
         assert_eq!(offered("why R0.1 dep="), ["dep=R0.1", "dep=R0.0"]);

@@ -4,8 +4,10 @@ use std::sync::LazyLock;
 
 use strum::VariantArray;
 
-use crate::command::UiCommand;
-use crate::shell::row::{Needs, Row};
+use crate::shell::action::Action;
+use crate::shell::action::Needs;
+use crate::shell::line::Line;
+use crate::shell::row::Row;
 
 /// What shows the monitor, and who gives it input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
@@ -43,9 +45,9 @@ impl FrontEnd {
         self == Self::Film || !self.has_screen()
     }
 
-    /// Whether it can execute a command.
-    pub(crate) fn offers(self, row: &Row) -> bool {
-        match row.needs {
+    /// Whether it can perform an action.
+    pub(crate) fn performs(self, action: &Action) -> bool {
+        match action.needs() {
             Needs::Nothing => true,
             Needs::Screen => self.has_screen(),
             Needs::Process => !self.is_in_browser(),
@@ -54,9 +56,29 @@ impl FrontEnd {
         }
     }
 
-    /// Whether it can execute the command of a key.
-    pub(crate) fn offers_key(self, command: UiCommand) -> bool {
-        self.offers(Row::of_key(command))
+    /// Says why it cannot perform an action.
+    pub(crate) fn refusal(self, action: &Action) -> String {
+        let place = if self == Self::Pipe { "in a terminal" } else { "without --plain" };
+        let needs_screen = format!("this command needs the screen; start the program {place}");
+        match action {
+            Action::Share => {
+                "only the web page has links; here, token copies this branch".to_owned()
+            }
+            Action::RunLive => {
+                "a web page has no gRPC; give the link of share to epaxos-tui replay --live"
+                    .to_owned()
+            }
+            _ if self.is_in_browser() => "this command needs the program in a terminal".to_owned(),
+            _ if action.is_view() => {
+                format!("{needs_screen}, or use logs, graph, trace or metrics")
+            }
+            _ => needs_screen,
+        }
+    }
+
+    /// Whether it can execute a command.
+    pub(crate) fn offers(self, row: &'static Row) -> bool {
+        row.is_script() || self.performs(&Line::sample(row))
     }
 
     /// Returns the names of the commands that it cannot execute.

@@ -1,11 +1,11 @@
 //! The output of `help`: an overview of one screen, a topic, a command, or a term.
 
-use crate::command::UiCommand;
+use crate::keys::Binding;
 use crate::keys::{KeyBindings, KeyContext};
 use crate::shell::front_end::FrontEnd;
 use crate::shell::glossary;
 use crate::shell::line::Line;
-use crate::shell::row::{Row, When};
+use crate::shell::row::Row;
 use crate::shell::table::TOPICS;
 use crate::text;
 use epaxos_core::script::command::ScriptCommand;
@@ -26,7 +26,7 @@ pub(crate) const ESSENTIALS: &[Example] = &[
     ("why R0.0", "explain what has happened to an instance"),
     ("learn", "take a lesson or a challenge"),
     ("demo", "watch a conflict, a crash and a recovery"),
-    ("present", "see the messages move in a large picture"),
+    ("stage", "see the messages move in a large picture"),
     ("reset", "start again with an empty cluster"),
     ("quit", "leave the monitor"),
 ];
@@ -72,7 +72,7 @@ pub(crate) fn topics(front: FrontEnd) -> Vec<&'static str> {
 pub(crate) fn overview(
     examples: &[Example],
     front: FrontEnd,
-    applies: impl Fn(&Row) -> bool,
+    applies: impl Fn(&'static Row) -> bool,
 ) -> Vec<String> {
     let width = text::column(examples.iter().map(|(example, _)| example), 0);
     let offered =
@@ -98,13 +98,14 @@ pub(crate) fn about(
     if topics(front).contains(&word.as_str()) {
         // The topic `faults` has the name of a screen.
         let screen = Row::named(name).filter(|row| front.offers(row));
-        let mut lines = screen.map(|row| of_row(row, keys)).unwrap_or_default();
+        let mut lines = screen.map(|row| of_row(row)).unwrap_or_default();
         lines.extend(list(Some(word.as_str()).filter(|word| *word != ALL), front, keys));
         Ok(lines)
     } else if let Some(row) = Row::named(name) {
-        let mut lines = of_row(row, keys);
-        // A view, or an alias such as `stage`, is a term too.
-        if (row.view().is_some() || row.aliases.contains(&word.as_str())) && glossary::has(name) {
+        let mut lines = of_row(row);
+        // A view or an alias may be a term too.
+        let is_picture = row.view().is_some() || row.name() == "stage";
+        if (is_picture || row.aliases.contains(&word.as_str())) && glossary::has(name) {
             lines.extend(glossary::find(name)?);
         }
         Ok(lines)
@@ -115,21 +116,17 @@ pub(crate) fn about(
     } else {
         // A whole line asks about its command.
         let line = Line::parse(name)?;
-        line.map_or_else(|| inspection::help(Some(name)), |line| Ok(of_row(line.row, keys)))
+        line.map_or_else(|| inspection::help(Some(name)), |line| Ok(of_row(line.row)))
     }
 }
 
 /// Explains each form of a command.
-fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
-    let name = row.name();
-    let mut lines = match row.own_usage() {
-        Some(usage) => vec![format!("{}: {}", usage.line(), usage.about)],
-        None => ScriptCommand::explain(name).unwrap_or_default(),
+fn of_row(row: &Row) -> Vec<String> {
+    let mut lines = if row.is_script() {
+        ScriptCommand::explain(row.name()).unwrap_or_default()
+    } else {
+        vec![format!("{}: {}", row.usage(), row.about)]
     };
-    let of_key = row.key_command().map(|command| keys.about(command));
-    lines.extend(
-        of_key.filter(|about| *about != row.usage.about).map(|about| format!("{name}: {about}")),
-    );
     lines.extend(row.example().map(|line| format!("For example: {line}")));
     if !row.aliases.is_empty() {
         lines.push(format!("Other names: {}", row.aliases.join(", ")));
@@ -142,30 +139,30 @@ fn list(word: Option<&str>, front: FrontEnd, keys: &KeyBindings) -> Vec<String> 
     let brackets = if front.has_screen() { " Its key in the panes is in brackets." } else { "" };
     let mut lines = vec![format!("help NAME explains a command.{brackets}")];
     for topic in TOPICS.iter().filter(|topic| word.is_none_or(|word| word == topic.word)) {
-        let mut rows: Vec<&Row> = topic.rows.iter().filter(|row| front.offers(row)).collect();
-        // People press the others.
-        rows.sort_by_key(|row| row.is_only_key());
+        let rows: Vec<&Row> = topic.rows.iter().filter(|row| front.offers(row)).collect();
         if !rows.is_empty() {
             lines.extend([String::new(), topic.heading.to_uppercase()]);
         }
         for row in rows {
-            let usage = format!("{} {}", row.name(), row.arguments());
+            let usage = row.usage();
             let key = key_of(row, keys).unwrap_or_default();
-            lines.push(format!("{usage:17} {}{key}", row.description(keys)));
+            lines.push(format!("{usage:17} {}{key}", row.description()));
         }
     }
     lines
 }
 
 fn key_of(row: &'static Row, keys: &KeyBindings) -> Option<String> {
-    let command = match row.when {
-        When::Running | When::Paused => UiCommand::PauseOrRun,
-        _ => Line::of_name(row).ok()?.key().or(row.key_command())?,
+    // One key pauses and runs.
+    let name = if row.name() == "run" { "pause" } else { row.name() };
+    let is_of_row = |binding: &&Binding| {
+        !binding.keys.is_empty()
+            && Row::of_key(&binding.action).is_some_and(|own| own.name() == name)
     };
     let contexts = std::iter::once(KeyContext::Normal).chain(keys.contexts());
-    let mut bound = contexts.map(|context| (context, keys.key(context, command)));
-    Some(match bound.find(|(_, key)| !key.is_empty())? {
-        (KeyContext::Normal | KeyContext::Always, key) => format!(" [{key}]"),
-        (context, key) => format!(" [{key} in {}]", context.name()),
+    let binding = contexts.flat_map(|context| keys.of(context)).find(is_of_row)?;
+    Some(match binding.context {
+        KeyContext::Normal | KeyContext::Always => format!(" [{}]", binding.key()),
+        context => format!(" [{} in {}]", binding.key(), context.name()),
     })
 }

@@ -1,9 +1,8 @@
 //! Parses a line with the table.
 
-use crate::command::UiCommand;
 use crate::shell::action::Action;
 use crate::shell::arguments::{ArgumentError, Arguments};
-use crate::shell::row::{Row, Syntax};
+use crate::shell::row::Row;
 use crate::shell::suggestion;
 use crate::shell::table::TARGET;
 use epaxos_core::observe::quoting;
@@ -28,7 +27,7 @@ impl Line {
         let words = without_comment(text);
         match split(&words) {
             Some((row, "")) => Self::of_name(row).map(Some),
-            Some((row, rest)) if !matches!(row.syntax, Syntax::Script) => {
+            Some((row, rest)) if !row.is_script() => {
                 check_comment(text, &words)?;
                 Self::read(row, rest).map(Some)
             }
@@ -41,42 +40,40 @@ impl Line {
 
     /// Returns the line that has only the name of a row.
     pub(crate) fn of_name(row: &'static Row) -> Result<Self, String> {
-        match (row.syntax, row.key_command()) {
+        match row.action() {
             // An incomplete script command such as `drop` applies to the selection.
-            (Syntax::Script, Some(key)) => {
-                Self::read(row, "").or(Ok(Self::new(row, Action::Key(key))))
-            }
-            (_, Some(key)) => Ok(Self::new(row, Action::Key(key))),
-            (_, None) => Self::read(row, ""),
+            Some(action) if row.is_script() => Self::read(row, "").or(Ok(Self::new(row, action))),
+            Some(action) => Ok(Self::new(row, action)),
+            None => Self::read(row, ""),
         }
     }
 
     /// Lets a row read its arguments.
     pub(crate) fn read(row: &'static Row, text: &str) -> Result<Self, String> {
         let name = row.name();
-        let action = match row.syntax {
-            Syntax::Arguments(reader) => {
+        match (row.reader, row.action()) {
+            (Some(reader), _) => {
                 let mut arguments = Arguments::new(text);
                 let line = reader(&mut arguments)
                     .and_then(|action| Ok(Self { row, action, replicas: arguments.finish()? }));
-                return line.map_err(|error| sentence(row, error));
+                line.map_err(|error| sentence(row, error))
             }
-            _ if !text.is_empty() => {
-                return Err(format!("{name} takes no arguments; remove \"{text}\""));
-            }
-            Syntax::Script => return Ok(Self::of_script(name)?.expect("a name is no comment")),
-            Syntax::Bare(action) => action(),
-            Syntax::Key => {
-                Action::Key(row.key_command().expect("a row without an action has a key"))
-            }
-        };
-        Ok(Self::new(row, action))
+            _ if !text.is_empty() => Err(format!("{name} takes no arguments; remove \"{text}\"")),
+            (None, Some(action)) if !row.is_script() => Ok(Self::new(row, action)),
+            (None, _) => Ok(Self::of_script(name)?.expect("a name is no comment")),
+        }
+    }
+
+    /// Returns the action of a row's example, which stands for the whole command.
+    pub(crate) fn sample(row: &'static Row) -> Action {
+        let line = Self::parse(row.example().unwrap_or(row.name())).ok().flatten();
+        line.expect("a test reads the example of each row").action
     }
 
     fn new(row: &'static Row, action: Action) -> Self {
         let replicas = match &action {
             // The monitor answers it, so no cluster checks it.
-            Action::Script(ScriptCommand::Inspect(Inspection::Why(question))) => {
+            Action::Cluster(ScriptCommand::Inspect(Inspection::Why(question))) => {
                 question.replicas()
             }
             _ => Vec::new(),
@@ -90,31 +87,15 @@ impl Line {
             let printed = command.to_string();
             let row = printed.split(' ').next().and_then(Row::named);
             let row = row.expect("every script command has a row");
-            Self::new(row, Action::Script(command))
+            Self::new(row, Action::Cluster(command))
         }))
     }
 
-    /// Returns the script command, if the line is one.
-    pub(crate) fn script(&self) -> Option<&ScriptCommand> {
-        match &self.action {
-            Action::Script(command) => Some(command),
-            _ => None,
-        }
-    }
-
-    /// Returns the command of the key that does the same.
-    pub(crate) fn key(&self) -> Option<UiCommand> {
-        match self.action {
-            Action::Key(command) => Some(command),
-            Action::Stop => Some(UiCommand::Play),
-            _ => None,
-        }
-    }
-
-    /// Whether the line is only the name of a command that is meant to have arguments.
-    pub(crate) fn lacks_arguments(&self) -> bool {
-        let takes_arguments = self.row.is_script() || !self.row.arguments().is_empty();
-        takes_arguments && self.key().is_some()
+    /// Returns the error about missing arguments, if the line is only a name, which needs a selection or a prompt.
+    pub(crate) fn missing_arguments(&self) -> Option<String> {
+        let is_alone = self.row.action().as_ref() == Some(&self.action);
+        let needs_screen = matches!(self.action, Action::Screen(_) | Action::Pane(_));
+        (is_alone && needs_screen).then(|| Self::read(self.row, "").err())?
     }
 }
 

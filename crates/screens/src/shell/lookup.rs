@@ -1,6 +1,10 @@
 //! Finds the rows of the table.
 
-use crate::command::UiCommand;
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::PastAction;
+use crate::shell::action::PlayerAction;
+use crate::shell::action::ScreenAction;
 use crate::shell::row::Row;
 use crate::shell::table::TOPICS;
 use epaxos_core::observe::former_names::Named;
@@ -11,40 +15,30 @@ impl Row {
         TOPICS.iter().flat_map(|topic| topic.rows)
     }
 
-    /// Returns the row with this name, alias or name of a key, in capital or small letters.
+    /// Returns the row with this name or alias, in capital or small letters.
     pub fn named(name: &str) -> Option<&'static Row> {
         let name = name.to_ascii_lowercase();
         // A stored script may be piped or pasted.
         let name = Named::ScriptCommand.present(&name);
-        let has_name = |row: &&Row| row.names().any(|own| own.eq_ignore_ascii_case(name));
-        Self::all().find(has_name).or_else(|| UiCommand::parse(name).map(Self::of_key))
+        Self::all().find(|row| row.names().any(|own| own.eq_ignore_ascii_case(name)))
     }
 
-    /// Returns the first row that does what a key does.
-    pub(crate) fn of_key(command: UiCommand) -> &'static Row {
-        Self::all().find(|row| row.key_command() == Some(command)).expect("every key has a row")
-    }
-}
-
-impl UiCommand {
-    /// Returns all commands.
-    pub fn all() -> impl Iterator<Item = UiCommand> {
-        keys().map(|(command, _)| command)
+    /// Returns the row whose name alone means an action.
+    pub(crate) fn meaning(action: &Action) -> Option<&'static Row> {
+        Self::all().find(|row| row.action().as_ref() == Some(action))
     }
 
-    /// Returns the name of the command at the prompt and in key files.
-    pub fn name(self) -> &'static str {
-        keys().find(|(command, _)| *command == self).expect("every command has a name").1
+    /// Returns the row that a user would type in place of a key. A key that toggles has the first of its two.
+    pub(crate) fn of_key(action: &Action) -> Option<&'static Row> {
+        Self::named(match action {
+            Action::Player(PlayerAction::PauseOrRun) => "pause",
+            Action::Player(PlayerAction::PlayOrStop) => "play",
+            Action::Past(PastAction::StepBack) | Action::Course(CourseAction::Previous) => "back",
+            Action::Course(CourseAction::Next) => "next",
+            Action::Screen(ScreenAction::ToggleStage) => "stage",
+            other => return Self::meaning(other),
+        })
     }
-
-    /// Returns the command with this name.
-    pub fn parse(name: &str) -> Option<Self> {
-        keys().find(|(_, own)| *own == name).map(|(command, _)| command)
-    }
-}
-
-fn keys() -> impl Iterator<Item = (UiCommand, &'static str)> {
-    Row::all().filter_map(|row| row.key)
 }
 
 #[cfg(test)]
@@ -64,20 +58,11 @@ mod tests {
     }
 
     #[test]
-    fn each_key_has_one_name() {
-        let mut seen = BTreeSet::new();
-        for (command, name) in keys() {
-            assert_eq!((UiCommand::parse(name), command.name()), (Some(command), name));
-            assert!(seen.insert(name), "{name} has two rows");
-            assert!(name.chars().all(|c| c.is_ascii_lowercase() || c == '-'), "{name}");
-        }
-    }
-
-    #[test]
     fn each_script_command_has_a_row() {
         for (name, _) in ScriptCommand::list() {
             assert_eq!(Row::named(&name).map(Row::name), Some(name.as_str()));
         }
+        assert!(Row::all().all(|row| !row.description().is_empty()));
     }
 
     #[test]

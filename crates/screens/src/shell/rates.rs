@@ -27,7 +27,7 @@ pub(crate) const PRESENTATION_RATE: usize = 1;
 
 /// The argument of `speed`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RateChange {
+pub enum RateChange {
     Faster,
     Slower,
     /// To the rate with this index.

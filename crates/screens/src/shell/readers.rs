@@ -2,11 +2,14 @@
 
 use crate::ids::{PaneId, Screen};
 use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::Destination;
+use crate::shell::action::PastAction;
+use crate::shell::action::ScreenAction;
 use crate::shell::arguments::{ArgumentError, Arguments};
 use crate::shell::exporting::Export;
 use crate::shell::row::Row;
 use crate::shell::saving::Save;
-use crate::shell::timeline_command::{Destination, TimelineCommand};
 use crate::theme::Theme;
 use epaxos_core::control::cluster::ProposedOperation;
 use epaxos_core::script::command::ScriptCommand;
@@ -16,13 +19,18 @@ use epaxos_protocol::command::Operation;
 type Read = Result<Action, ArgumentError>;
 
 pub(crate) fn observer(line: &mut Arguments) -> Read {
-    Ok(Action::Observe(if line.keyword("all") { None } else { Some(line.replica()?) }))
+    let observer = if line.keyword("all") { None } else { Some(line.replica()?) };
+    Ok(ScreenAction::Observe(observer).into())
+}
+
+pub(crate) fn learn(line: &mut Arguments) -> Read {
+    Ok(CourseAction::Learn(line.text()?).into())
 }
 
 pub(crate) fn back(line: &mut Arguments) -> Read {
-    let Some(count) = line.word()? else { return Ok(Action::Back(1)) };
+    let Some(count) = line.word()? else { return Ok(PastAction::Back(1).into()) };
     match count.parse() {
-        Ok(count @ 1..) => Ok(Action::Back(count)),
+        Ok(count @ 1..) => Ok(PastAction::Back(count).into()),
         _ if count.starts_with('#') => {
             Err(format!("back counts steps; did you mean goto {count}?").into())
         }
@@ -32,7 +40,7 @@ pub(crate) fn back(line: &mut Arguments) -> Read {
 
 pub(crate) fn goto(line: &mut Arguments) -> Read {
     let destination = destination(&line.needed_word("a step or a bookmark")?)?;
-    Ok(Action::Time(TimelineCommand::GoTo(destination)))
+    Ok(Action::Past(PastAction::GoTo(destination)))
 }
 
 pub(crate) fn bookmark(line: &mut Arguments) -> Read {
@@ -42,14 +50,14 @@ pub(crate) fn bookmark(line: &mut Arguments) -> Read {
     {
         return Err(format!("\"{name}\" has another meaning in goto; choose another name").into());
     }
-    Ok(Action::Time(TimelineCommand::Bookmark(name)))
+    Ok(Action::Past(PastAction::Bookmark(name)))
 }
 
 pub(crate) fn rename_branch(line: &mut Arguments) -> Read {
     let first = line.needed_word("the new name")?;
-    Ok(Action::Time(match line.word()? {
-        Some(new) => TimelineCommand::Rename(Some(first), new),
-        None => TimelineCommand::Rename(None, first),
+    Ok(Action::Past(match line.word()? {
+        Some(new) => PastAction::Rename(Some(first), new),
+        None => PastAction::Rename(None, first),
     }))
 }
 
@@ -88,15 +96,15 @@ pub(crate) fn what_if(line: &mut Arguments) -> Read {
             ));
         }
     };
-    Ok(Action::Time(TimelineCommand::WhatIf(at, change, name)))
+    Ok(Action::Past(PastAction::WhatIf(at, change, name)))
 }
 
 pub(crate) fn screen(line: &mut Arguments) -> Read {
     let name = &line.text()?;
     let view = match name.to_ascii_lowercase().as_str() {
         // Alone, the titles of these panes are other commands.
-        "why" => Some(Action::Enlarge(PaneId::Why)),
-        "lesson" => Some(Action::Enlarge(PaneId::Lesson)),
+        "why" => Some(ScreenAction::Enlarge(PaneId::Why).into()),
+        "lesson" => Some(ScreenAction::Enlarge(PaneId::Lesson).into()),
         name => Row::named(name).and_then(Row::view),
     };
     view.ok_or_else(|| unknown("screen", name, &Screen::TABS.map(|own| own.name().to_lowercase())))
@@ -105,7 +113,7 @@ pub(crate) fn screen(line: &mut Arguments) -> Read {
 pub(crate) fn theme(line: &mut Arguments) -> Read {
     let name = &line.text()?;
     name.parse()
-        .map(Action::Theme)
+        .map(|theme| ScreenAction::Theme(theme).into())
         .map_err(|_| unknown("theme", name, &Theme::ALL.map(Theme::name)))
 }
 
@@ -114,7 +122,7 @@ pub(crate) fn save(line: &mut Arguments, replace: bool) -> Read {
     if file.is_empty() {
         return Err(ArgumentError::Missing("the name of a file"));
     }
-    Ok(Action::Save(Save::new(file, replace)?))
+    Ok(ScreenAction::Save(Save::new(file, replace)?).into())
 }
 
 pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {

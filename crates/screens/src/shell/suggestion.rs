@@ -1,8 +1,8 @@
 //! Finds the command that an unknown word may mean.
 
-use crate::command::UiCommand;
 use crate::shell::action::Action;
-use crate::shell::row::{Row, Syntax};
+use crate::shell::key_names;
+use crate::shell::row::Row;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::observe::nearest::nearest;
 use epaxos_core::script::typed::is_slip;
@@ -25,6 +25,11 @@ pub(crate) fn for_unknown(text: &str) -> Option<String> {
         ));
     }
     let word = text.split_whitespace().next()?;
+    if let Some(action) = key_names::action(word) {
+        let advice = Row::of_key(action).map(|row| format!("did you mean {}?", row.name()));
+        let advice = advice.unwrap_or_else(|| "? lists the keys".to_owned());
+        return Some(format!("{word} names a key, and is no command; {advice}"));
+    }
     let meant = abbreviated(text).or_else(|| misspelt(&word.to_lowercase()))?;
     Some(format!("unknown command '{}'; did you mean {meant}?", word.escape_debug()))
 }
@@ -56,14 +61,9 @@ fn misspelt(word: &str) -> Option<&'static str> {
     (!row.is_script()).then(|| row.name())
 }
 
-/// Whether a command changes the cluster as a key does, or ends it.
+/// Whether the name of a command alone changes the cluster, or ends it.
 fn does_harm(row: &Row) -> bool {
-    let action = match row.syntax {
-        Syntax::Bare(action) => Some(action()),
-        _ => row.key_command().map(Action::Key),
-    };
-    match action {
-        Some(Action::Key(command)) => command == UiCommand::Quit || command.changes_cluster(),
-        other => other == Some(Action::Reset),
-    }
+    row.action().is_some_and(|action| {
+        action.changes_cluster() || matches!(action, Action::Quit | Action::Reset)
+    })
 }

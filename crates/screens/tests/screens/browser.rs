@@ -10,7 +10,7 @@ use super::user::User;
 
 fn visitor(size: (u16, u16)) -> User {
     let mut user = User::conflict(size);
-    user.app.context.settings = MonitorSettings::in_browser(Theme::Dark, key_bindings());
+    user.cx().settings = MonitorSettings::in_browser(Theme::Dark, key_bindings());
     user
 }
 
@@ -26,7 +26,7 @@ fn enter(user: &mut User, line: &str) {
 }
 
 fn visible(user: &User) -> Vec<PaneId> {
-    user.app.screens.layout(&user.app.context).panes.iter().map(|(pane, _)| *pane).collect()
+    user.app.layout().panes.iter().map(|(pane, _)| *pane).collect()
 }
 
 #[test]
@@ -52,14 +52,14 @@ fn a_page_offers_nothing_that_it_cannot_do() {
     }
     user.press("Esc");
     for (begun, absent) in [("run", "run-live"), ("screen d", "debug"), ("su", "suspend")] {
-        user.app.prompt.begin(begun);
+        user.app.edit(begun, begun.len());
         user.press("Tab");
-        assert!(!user.app.prompt.text().contains(absent), "{absent}");
+        assert!(!user.app.prompt().text().contains(absent), "{absent}");
     }
     for line in ["quit", "exit", "suspend", "run-live", "screen debug"] {
-        user.app.prompt.clear();
+        user.clear_line();
         enter(&mut user, line);
-        assert!(user.app.prompt.error().is_some(), "{line}");
+        assert!(user.app.prompt().error().is_some(), "{line}");
     }
     user.press("Esc Ctrl-D Ctrl-C Ctrl-S Ctrl-Z q ?");
     user.type_in("run-live");
@@ -84,7 +84,7 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
     let mut user = visitor((120, 40));
     for text in ["The first text.", "The second text."] {
         let lesson = Lesson::parse(&format!("# Mine\n\nAbout.\n\n## Step\n\n{text}\n")).unwrap();
-        user.app.context.settings.own_lessons = vec![("mine".to_owned(), lesson)];
+        user.cx().settings.own_lessons = vec![("mine".to_owned(), lesson)];
         enter(&mut user, "learn mine");
         assert!(screen(&user).contains(text), "{}", screen(&user));
     }
@@ -100,7 +100,7 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
 fn messages_stand_still_on_request() {
     for reduces in [false, true] {
         let mut user = visitor((120, 40));
-        user.app.context.settings.reduces_motion = reduces;
+        user.cx().settings.reduces_motion = reduces;
         user.wait(10);
         enter(&mut user, "put z 1");
         assert_eq!(user.app.is_moving(), !reduces);

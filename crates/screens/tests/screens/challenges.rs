@@ -1,11 +1,15 @@
 //! Challenges on the screen: moves, undo, hints, the solution, and the run under the real rule.
 
 use epaxos_core::challenge::{CHALLENGES, Challenge};
-use epaxos_screens::app::{App, Mode};
-use epaxos_screens::command::UiCommand;
+use epaxos_screens::MonitorSettings;
+use epaxos_screens::action::Action;
+use epaxos_screens::action::ScreenAction;
+use epaxos_screens::app::Mode;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::ids::{PaneId, Screen};
 use epaxos_screens::render::offers;
+use epaxos_screens::screens::key_bindings;
+use epaxos_screens::theme::Theme;
 use fastrand::Rng;
 
 use crate::size::sample;
@@ -22,7 +26,7 @@ fn enter(user: &mut User, line: &str) {
     user.press(":");
     user.type_in(line);
     user.press("Enter");
-    if user.app.mode == Mode::Prompt && user.app.prompt.error().is_none() {
+    if user.app.mode() == Mode::Prompt && user.app.prompt().error().is_none() {
         user.press("Esc");
     }
 }
@@ -49,7 +53,7 @@ fn deliver(user: &mut User, route: &str) {
 }
 
 fn best(user: &User, title: &str) -> Option<usize> {
-    user.app.context.settings.lessons.get(&format!("Challenge: {title}"))?.score
+    user.app.context().settings.lessons.get(&format!("Challenge: {title}"))?.score
 }
 
 #[test]
@@ -93,10 +97,10 @@ fn undo_takes_back_a_command_and_starts_no_branch() {
         "Not solved: the limit of 4 moves is reached. Too many peers have received",
     );
     assert_shows(&user, "Undo, or start again.");
-    let branches = user.app.context.timeline.run_tree.iter().count();
+    let branches = user.app.context().timeline.run_tree.iter().count();
     click(&mut user, "undo");
     assert_shows(&user, "1 of 4 moves used");
-    assert_eq!(user.app.context.timeline.run_tree.iter().count(), branches);
+    assert_eq!(user.app.context().timeline.run_tree.iter().count(), branches);
     user.press("p p");
     assert_shows(&user, "this is the start of the challenge");
     user.press("n");
@@ -147,7 +151,7 @@ fn two_hints_come_before_a_solution_that_earns_no_score() {
             }
             click(&mut user, "solution");
             assert_shows(&user, &challenge.explanation());
-            while user.app.context.has_next_step() {
+            while user.app.context().has_next_step() {
                 click(&mut user, "next move");
             }
             assert!(!user.text().contains("□ put") && user.text().contains('✓'), "{}", user.text());
@@ -206,12 +210,10 @@ fn a_recording_with_a_rule_off_says_so_and_stops_at_its_violation() {
     let mut user = open("two-orders", LARGE);
     user.press("T");
     assert_shows(&user, "Not solved: the run has stopped at a violation, before the goal.");
-    let timeline = &user.app.context.timeline;
+    let timeline = &user.app.context().timeline;
     let run_tree = timeline.run_tree.extract(timeline.position().0);
     let mut user = User::new(LARGE);
-    user.app = App::new(run_tree.config().clone(), user.app.context.settings.clone())
-        .with_recording(run_tree);
-    user.resize(LARGE.0, LARGE.1);
+    user.reopen(run_tree.config().clone(), |monitor| monitor.with_recording(run_tree));
     assert_shows(&user, "RULE OFF: no-union");
     enter(&mut user, "deliver kind=Commit");
     assert_shows(&user, "a run with a rule off stops at its first violation");
@@ -223,12 +225,15 @@ fn a_recording_with_a_rule_off_says_so_and_stops_at_its_violation() {
 fn lessons_keep_their_numbers_and_lead_to_their_challenges() {
     let mut user = User::new(LARGE);
     let text = CHALLENGES[0].text.replace("Four deliveries\n", "Mine\n");
-    user.app.add_challenge("Week-1".to_owned(), Challenge::parse(&text).unwrap());
+    user.cx().settings.add_challenge("Week-1".to_owned(), Challenge::parse(&text).unwrap());
     enter(&mut user, "learn 2");
     assert_shows(&user, "Lesson 2");
     user.press(&["n"; 10].join(" "));
     click(&mut user, "learn both-fast");
-    assert_eq!((user.app.shown_challenge(), user.focused()), (Some("both-fast"), PaneId::Messages));
+    assert_eq!(
+        (user.app.monitor().shown_challenge(), user.focused()),
+        (Some("both-fast"), PaneId::Messages)
+    );
     user.press("n Esc Enter");
     assert_shows(&user, "1 move, par 9");
     user.press("Esc j Enter");
@@ -247,7 +252,10 @@ fn random_keys_and_clicks_never_panic() {
         for _ in 0..120 {
             let mut own = offers(&user.app);
             own.retain(|offer| {
-                !matches!(offer.command(), Some(UiCommand::Now | UiCommand::OpenPrompt))
+                !matches!(
+                    offer.command(),
+                    Some(&Action::NOW | Action::Screen(ScreenAction::OpenPrompt))
+                )
             });
             match rng.choice(own) {
                 Some(offer) if rng.u8(..4) == 0 => user.click(offer.area.x, offer.area.y),
@@ -295,7 +303,7 @@ fn an_own_last_move_in_the_solution_is_no_win() {
 #[test]
 fn a_released_win_without_its_moves_is_named_when_handing_in() {
     let mut user = User::new(LARGE);
-    let progress = &mut user.app.context.settings.lessons;
+    let progress = &mut user.cx().settings.lessons;
     progress.entry("Challenge: Two orders".to_owned()).or_default().score = Some(6);
     enter(&mut user, "hand in");
     assert_shows(&user, "Win these again, since their moves were not stored: Two orders");
@@ -303,9 +311,9 @@ fn a_released_win_without_its_moves_is_named_when_handing_in() {
 
 #[test]
 fn a_challenge_is_found_by_the_name_of_its_file() {
-    let mut app = User::new(LARGE).app;
+    let mut settings = MonitorSettings::new(Theme::Dark, key_bindings());
     for name in ["week11", "Week-1-1", "week-2"] {
-        app.add_challenge(name.to_owned(), CHALLENGES[0].parse());
+        settings.add_challenge(name.to_owned(), CHALLENGES[0].parse());
     }
     for (word, name) in [
         ("week_1.1", Some("Week-1-1")),
@@ -314,6 +322,6 @@ fn a_challenge_is_found_by_the_name_of_its_file() {
         ("week2", Some("week-2")),
         ("week-2.5", None),
     ] {
-        assert_eq!(app.find_challenge(word), name, "{word}");
+        assert_eq!(settings.find_challenge(word), name, "{word}");
     }
 }

@@ -12,8 +12,8 @@ use crate::{LARGE, SIZES, SMALL};
 fn charts_need_neither_colour_nor_unicode() {
     for (size, _) in SIZES {
         let mut user = User::new(size);
-        user.app.context.settings.ascii = true;
-        user.app.context.settings.theme = Theme::Mono;
+        user.cx().settings.ascii = true;
+        user.cx().settings.theme = Theme::Mono;
         user.tick(0);
         user.press("4 i");
         user.type_in("burst 20");
@@ -68,7 +68,7 @@ fn the_numbers_of_a_batch_name_their_units() {
     for zero in ["slow", "Accept ", "blips", "ignored"] {
         assert!(!text.contains(&format!("\n {zero}")), "{zero}\n{text}");
     }
-    let own = &mut user.app.context.view_mut().replicas[0].counters;
+    let own = &mut user.cx().view_mut().replicas[0].counters;
     [own.repeated, own.slows, own.graph_edges, own.blips, own.noops, own.truncated] = [1; 6];
     [own.snapshots_installed, own.recoveries, own.timers] = [1; 3];
     [own.dropped, own.duplicated, own.lost, own.skipped] = [1; 4];

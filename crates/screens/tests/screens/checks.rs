@@ -85,7 +85,7 @@ pub fn snapshot() -> ScreenEvent {
 fn the_first_violation_opens_the_checks_screen() {
     let mut user = User::with(lost_choice(), (120, 40));
     assert_eq!(user.shown(), Screen::Checks);
-    assert_eq!(user.panes().checks.selected(&user.app.context), Property::Choice);
+    assert_eq!(user.panes().checks.selected(user.app.context()), Property::Choice);
     assert!(user.text().contains("choice BROKEN"), "no violation in the header: {}", user.text());
 
     // Enter opens the affected instance as the replica that violates the property sees it.
@@ -93,7 +93,7 @@ fn the_first_violation_opens_the_checks_screen() {
     let instance = InstanceId::new(ReplicaId(0), 0);
     assert_eq!((user.shown(), user.focused()), (Screen::Overview, PaneId::Detail));
     assert_eq!(
-        (user.app.context.selection.instance, user.app.context.selection.observer),
+        (user.app.context().selection.instance, user.app.context().selection.observer),
         (Some(instance), Some(ReplicaId(3)))
     );
     // Later violations do not reopen the checks screen.
@@ -106,7 +106,7 @@ fn the_first_violation_opens_the_checks_screen() {
 #[test]
 fn slow_checks_run_periodically() {
     let mut user = User::conflict((120, 40));
-    let status = |user: &User| user.app.context.checks().status(Property::Linearizability);
+    let status = |user: &User| user.app.context().checks().status(Property::Linearizability);
     assert_eq!(status(&user), PropertyStatus::Unknown);
     user.send(ScreenEvent::Tick(Duration::from_secs(1)));
     assert_eq!(status(&user), PropertyStatus::Holds);

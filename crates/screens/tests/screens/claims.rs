@@ -41,12 +41,12 @@ pub fn advance(run: &mut RandomRun) {
         perform(run, line);
     }
     // The answer to a list opens a window.
-    run.user.app.overlay = None;
+    run.user.app.set_window(None);
 }
 
 /// Returns the facts of a header that has room for all.
 fn header(run: &mut RandomRun) -> Vec<String> {
-    let area = run.user.app.context.surface.area;
+    let area = run.user.app.context().surface.area;
     run.user.resize(400, 16);
     let facts = run.user.text().lines().next().unwrap().split("  ").map(str::to_owned).collect();
     run.user.resize(area.width, area.height);
@@ -112,7 +112,7 @@ fn check_header(run: &mut RandomRun) {
 
 /// Compares the votes in the box of the selected instance's leader with the replies that it has received.
 fn check_quorum(run: &RandomRun) -> bool {
-    let (view, selected) = (run.user.cluster.view(), run.user.app.context.selection.instance);
+    let (view, selected) = (run.user.cluster.view(), run.user.app.context().selection.instance);
     let Some(id) = selected else { return false };
     let is_waiting = view
         .replica(id.replica)
@@ -197,7 +197,7 @@ fn enter_does_what_the_preview_announces() {
                 continue;
             }
             let keys = [":", "Down :", "Down Down Up :", "G :"][run.random.usize(..4)];
-            run.user.app.context.feedback.message = None;
+            run.user.cx().feedback.message = None;
             run.user.press(keys);
             if let Some(expected) = announced(&run.user) {
                 let before = run.user.view().log.len();

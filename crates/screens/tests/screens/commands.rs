@@ -1,8 +1,9 @@
 //! Typed screen commands, custom key bindings, copied text, saved pictures and exports.
 
 use epaxos_core::export::Format;
+use epaxos_screens::action::Action;
+use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::Mode;
-use epaxos_screens::command::UiCommand;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::exporting::{Export, ExportFormat};
 use epaxos_screens::ids::PaneId;
@@ -43,23 +44,22 @@ fn copied(user: &mut User, keys: &str) -> String {
 fn commands_of_keys_can_be_typed() {
     let mut user = User::conflict(LARGE);
     enter(&mut user, "screen graph");
-    assert_eq!((user.shown(), user.app.mode), (Screen::Graph, Mode::Prompt));
-    enter(&mut user, "walk");
-    assert!(user.app.can_execute(UiCommand::WalkForward), "the component search is open");
-    enter(&mut user, "show-space-time");
+    assert_eq!((user.shown(), user.app.mode()), (Screen::Graph, Mode::Prompt));
+    enter(&mut user, "space-time");
     assert_eq!(user.shown(), Screen::SpaceTime);
-    enter(&mut user, "cone");
-    assert!(user.panes().space_time.rows.cone);
     enter(&mut user, "filter kind:Commit");
     assert_eq!(user.panes().get(PaneId::SpaceTime).filter().unwrap().text(), "kind:Commit");
     enter(&mut user, "observer R2");
-    assert_eq!(user.app.context.selection.observer.map(|id| id.to_string()).as_deref(), Some("R2"));
+    assert_eq!(
+        user.app.context().selection.observer.map(|id| id.to_string()).as_deref(),
+        Some("R2")
+    );
     enter(&mut user, "observer all");
-    assert_eq!(user.app.context.selection.observer, None);
+    assert_eq!(user.app.context().selection.observer, None);
     enter(&mut user, "theme light");
-    assert_eq!(user.app.context.settings.theme, Theme::Light);
+    assert_eq!(user.app.context().settings.theme, Theme::Light);
     user.press("Esc C");
-    assert_eq!(user.app.context.settings.theme, Theme::Mono);
+    assert_eq!(user.app.context().settings.theme, Theme::Mono);
     enter(&mut user, "speed 20");
     assert!(user.text().contains("playback rate: 20 steps/s"));
     enter(&mut user, "speed slower");
@@ -74,14 +74,14 @@ fn script_commands_take_precedence_over_screen_commands() {
     let before = user.cluster.view().log.len();
     enter(&mut user, "step");
     assert_eq!(user.cluster.view().log.len(), before + 1);
-    assert_eq!(user.app.mode, Mode::Prompt, "more commands may follow");
+    assert_eq!(user.app.mode(), Mode::Prompt, "more commands may follow");
     // Without arguments, `drop` drops the selected message. Without a selection, it is an error.
     let held = user.view().in_flight.len();
     enter(&mut user, "drop");
-    assert_eq!((user.view().in_flight.len(), user.app.mode), (held - 1, Mode::Prompt));
+    assert_eq!((user.view().in_flight.len(), user.app.mode()), (held - 1, Mode::Prompt));
     let mut user = User::new(LARGE);
     enter(&mut user, "drop");
-    assert_eq!(user.app.prompt.text(), "drop");
+    assert_eq!(user.app.prompt().text(), "drop");
     assert!(user.text().contains("for example: drop R0-1"), "{}", user.text());
 }
 
@@ -112,7 +112,7 @@ fn the_prompt_stays_open_after_every_kind_of_command() {
         "speed 20",
         "save picture.svg",
         "cone",
-        "step-back",
+        "back",
         "why R0.0",
         "help",
         "branches",
@@ -121,17 +121,17 @@ fn the_prompt_stays_open_after_every_kind_of_command() {
         let mut user = User::conflict(LARGE);
         enter(&mut user, line);
         // The first Esc closes an overlay.
-        if user.app.overlay.is_some() {
+        if user.app.window().is_some() {
             user.press("Esc");
         }
-        assert!(user.app.overlay.is_none(), "{line}");
-        assert_eq!(user.app.mode, Mode::Prompt, "{line}");
+        assert!(user.app.window().is_none(), "{line}");
+        assert_eq!(user.app.mode(), Mode::Prompt, "{line}");
         user.press("C-u");
         user.type_in(":crash R3");
-        assert_eq!(user.app.prompt.text(), "crash R3", "{line}");
+        assert_eq!(user.app.prompt().text(), "crash R3", "{line}");
         assert!(user.view().replicas.iter().all(|replica| replica.up), "{line}");
         user.press("Esc");
-        assert_eq!(user.app.mode, Mode::Normal, "{line}");
+        assert_eq!(user.app.mode(), Mode::Normal, "{line}");
     }
 }
 
@@ -141,13 +141,13 @@ fn commands_with_their_own_input_receive_the_next_keys() {
     let mut user = User::conflict(LARGE);
     user.press("Tab");
     enter(&mut user, "filter");
-    assert_eq!(user.app.mode, Mode::Filter(PaneId::Trace));
+    assert_eq!(user.app.mode(), Mode::Filter(PaneId::Trace));
     user.press("Esc");
     enter(&mut user, "why R0.0");
     user.press("Down Enter");
-    assert_eq!((user.shown(), user.app.mode), (Screen::SpaceTime, Mode::Normal));
+    assert_eq!((user.shown(), user.app.mode()), (Screen::SpaceTime, Mode::Normal));
     enter(&mut user, "what-if");
-    assert!(user.app.prompt.text().starts_with("what-if #"));
+    assert!(user.app.prompt().text().starts_with("what-if #"));
 }
 
 #[test]
@@ -157,15 +157,16 @@ fn invalid_commands_stay_at_the_prompt() {
         ("screen moon", "unknown screen \"moon\"; use overview"),
         ("theme pink", "unknown theme \"pink\"; use dark"),
         ("observer R7", "unknown replica R7; the cluster has R0 to R4"),
-        ("walk 3", "walk takes no arguments"),
-        ("walk-forward", "walk-forward has no effect here now"),
+        ("full 3", "full takes no arguments"),
+        ("walk-forward", "walk-forward names a key, and is no command; ? lists the keys"),
+        ("present", "present names a key, and is no command; did you mean stage?"),
         ("speed 3", "steps per second: 0.25, 0.5, 1, 2, 5, 10, 20, 40, 60"),
         ("save picture", "should end in .txt or .svg"),
         ("save!", "save! needs the name of a file"),
         ("wlak", "unknown command 'wlak'"),
     ] {
         enter(&mut user, line);
-        assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, line));
+        assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, line));
         assert!(user.text().contains(error), "{line}: {}", user.text());
     }
     assert_eq!(user.effects, []);
@@ -175,20 +176,41 @@ fn invalid_commands_stay_at_the_prompt() {
 fn command_names_are_completed_listed_and_explained() {
     let mut user = User::conflict(LARGE);
     user.press("i");
-    user.type_in("show-sp");
+    user.type_in("space-");
     user.press("Tab Enter");
     assert_eq!(user.shown(), Screen::SpaceTime);
     enter(&mut user, "help all");
-    let Some(Overlay::Output(output)) = &user.app.overlay else { panic!("help opens its output") };
-    for name in ["burst", "crash-or-restart", "theme NAME", "log-page-up"] {
+    let Some(Overlay::Output(output)) = &user.app.window() else { panic!("help opens its output") };
+    for name in ["burst", "next-fork", "theme NAME", "stage"] {
         assert!(output.lines.iter().any(|line| line.starts_with(name)), "{name}");
     }
     user.press("Esc");
-    enter(&mut user, "help zoom-in");
-    assert!(user.text().contains("zoom-in: Zoom in, with more space"));
+    enter(&mut user, "help legend");
+    assert!(user.text().contains("legend: Explain the columns"));
     user.press("Esc ?");
-    user.type_in("next-obs");
-    assert!(user.text().contains(":next-observer"));
+    user.type_in("obse");
+    assert!(user.text().contains(":observer"));
+}
+
+#[test]
+fn a_name_shows_the_same_from_wherever_the_user_is() {
+    let after = |lines: &str| {
+        let mut user = User::conflict(LARGE);
+        lines.split("; ").for_each(|line| enter(&mut user, line));
+        user.text()
+    };
+    for (way, name) in [
+        ("stage; stage", "stage"),
+        ("stage; graph; stage", "stage"),
+        ("trace; stage", "stage"),
+        ("stage; overview", "overview"),
+        ("stage; metrics; overview", "overview"),
+        ("log", "logs"),
+        ("stores", "store"),
+    ] {
+        assert_eq!(after(way), after(name), "{way}");
+    }
+    assert_ne!(after("stage"), after("overview"));
 }
 
 #[test]
@@ -207,7 +229,7 @@ fn custom_key_bindings_work_and_appear_in_hints() {
                 always F2 palette\nnormal none go-left\nprompt Ctrl-G back";
     // Left is available for `step` when `go-left` moves to another key.
     let file = format!("{file}\nnormal h go-left").replace("normal none go-left\n", "");
-    user.app.context.settings.keys = key_bindings().with_file(&file).expect("a file of keys");
+    user.cx().settings.keys = key_bindings().with_file(&file).expect("a file of keys");
     let before = user.cluster.view().log.len();
     user.press("x Left n");
     assert_eq!(user.cluster.view().log.len(), before + 2, "n has no binding");
@@ -217,12 +239,16 @@ fn custom_key_bindings_work_and_appear_in_hints() {
     user.press("i");
     assert!(user.text().contains("Ctrl-G pane"));
     user.press("C-g");
-    assert_eq!(user.app.mode, Mode::Normal);
+    assert_eq!(user.app.mode(), Mode::Normal);
     user.press("?");
     user.type_in("step");
     assert!(user.text().contains("x ←"), "{}", user.text());
     assert_eq!(
-        user.app.context.settings.keys.key(KeyContext::Always, UiCommand::OpenPalette),
+        user.app
+            .context()
+            .settings
+            .keys
+            .key(KeyContext::Always, &Action::Screen(ScreenAction::OpenPalette)),
         "F2"
     );
 }
@@ -278,7 +304,7 @@ fn a_picture_is_saved_with_or_without_a_file_name() {
         enter(&mut user, line);
         let save = Save { file: Some(file.to_owned()), replace };
         assert_eq!(user.effects.pop(), Some(UiEffect::Save(save)));
-        assert_eq!(user.app.mode, Mode::Prompt, "more commands may follow");
+        assert_eq!(user.app.mode(), Mode::Prompt, "more commands may follow");
     }
 }
 
@@ -287,7 +313,7 @@ fn a_picture_is_saved_with_or_without_a_file_name() {
 fn a_picture_contains_the_whole_screen() {
     for theme in Theme::ALL {
         let mut user = User::with(ScriptedCluster::after(&["put '<&\">' 漢字", "settle"]), LARGE);
-        user.app.context.settings.theme = theme;
+        user.cx().settings.theme = theme;
         user.press("5");
         let buffer = picture::of(&user.app);
         assert_eq!(buffer, user.buffer());
@@ -313,7 +339,7 @@ proptest! {
     #[ignore = "long"]
     fn long_no_sequence_of_screen_commands_panics(
         commands in proptest::collection::vec(
-            proptest::sample::select(UiCommand::all().collect::<Vec<_>>()),
+            proptest::sample::select(bound_actions()),
             0..40,
         ),
         size in (0u16..160, 0u16..50),
@@ -321,28 +347,39 @@ proptest! {
     ) {
         let mut user = if held { User::held(size) } else { User::conflict(size) };
         for command in commands {
-            enter(&mut user, command.name());
+            user.send(ScreenEvent::Execute(command));
             let buffer = picture::of(&user.app);
             prop_assert_eq!(&buffer, &user.buffer());
-            let drawing = picture::svg(&buffer, user.app.context.settings.theme);
+            let drawing = picture::svg(&buffer, user.app.context().settings.theme);
             prop_assert!(roxmltree::Document::parse(&drawing).is_ok());
         }
     }
+}
+
+/// Returns the action of every default key.
+fn bound_actions() -> Vec<Action> {
+    let keys = key_bindings();
+    let bindings = keys.contexts().into_iter().flat_map(|context| keys.of(context));
+    bindings.map(|binding| binding.action.clone()).collect()
 }
 
 #[test]
 fn the_export_command_takes_a_format_and_a_file() {
     let mut user = User::conflict(LARGE);
     user.press("e");
-    assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "export "));
+    assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "export "));
     user.type_in("sv");
     user.press("Tab Enter");
-    let export = Export { format: ExportFormat::View(Format::Svg), file: None, replace: false };
-    assert_eq!(user.effects.pop(), Some(UiEffect::Export(export)));
+    let format = Format::Svg;
+    let export = Export { format: ExportFormat::View(format), file: None, replace: false };
+    let text = epaxos_core::export::export(format, user.view());
+    assert_eq!(user.effects.pop(), Some(UiEffect::Write(export, text)));
     enter(&mut user, "export! dot ~/graph.dot");
     let file = Some("~/graph.dot".to_owned());
-    let export = Export { format: ExportFormat::View(Format::Dot), file, replace: true };
-    assert_eq!(user.effects.pop(), Some(UiEffect::Export(export)));
+    let format = Format::Dot;
+    let export = Export { format: ExportFormat::View(format), file, replace: true };
+    let text = epaxos_core::export::export(format, user.view());
+    assert_eq!(user.effects.pop(), Some(UiEffect::Write(export, text)));
     enter(&mut user, "export png");
     assert!(user.text().contains("unknown format"), "{}", user.text());
 }

@@ -1,9 +1,10 @@
 //! Readability rules for the text of every pane. They hold whatever the accepted snapshots contain.
 
+use epaxos_screens::action::Action;
+use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::App;
 use epaxos_screens::area::inner;
 use epaxos_screens::area::window;
-use epaxos_screens::command::UiCommand;
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::keys::KeyContext;
 use epaxos_screens::overlay::Overlay;
@@ -97,7 +98,7 @@ fn check(user: &User, context: &str) {
     for line in screen.lines() {
         assert_eq!(wrong_plural(line), None, "{context}\n{screen}");
     }
-    for (pane, area) in &user.app.screens.layout(&user.app.context).panes {
+    for (pane, area) in &user.app.layout().panes {
         let rows = cells(&buffer, inner(*area));
         for row in &rows {
             assert_eq!(touching(row), None, "{pane:?}, {context}\n{screen}");
@@ -163,11 +164,11 @@ fn the_rules_of_this_file_detect_errors() {
 /// Moves the selection through the palette and returns the text of its last column.
 fn palette_descriptions(user: &mut User) -> String {
     let mut descriptions = String::new();
-    let Some(Overlay::Palette(palette)) = &user.app.overlay else { panic!("it is open") };
+    let Some(Overlay::Palette(palette)) = &user.app.window() else { panic!("it is open") };
     let count = palette.len();
     for _ in 0..count {
-        let area = inner(window(user.app.context.surface.area));
-        let Some(Overlay::Palette(palette)) = &user.app.overlay else { panic!("it is open") };
+        let area = inner(window(user.app.context().surface.area));
+        let Some(Overlay::Palette(palette)) = &user.app.window() else { panic!("it is open") };
         let columns = palette.columns(usize::from(area.width));
         let left = MARK + columns.keys + columns.name;
         let rows = cells(&user.buffer(), area);
@@ -183,15 +184,15 @@ fn palette_descriptions(user: &mut User) -> String {
 /// Returns the descriptions of the key bindings that the palette lists.
 fn bindings(app: &App) -> Vec<&'static str> {
     let contexts = app.key_contexts_below().into_iter().chain([KeyContext::Always]);
-    let bindings = contexts.flat_map(|context| app.context.settings.keys.of(context));
-    let offered = bindings.filter(|binding| app.can_execute(binding.command));
-    // For a binding with an equivalent script command, the palette describes the script command.
-    let own = offered.filter(|binding| app.context.script_equivalent(binding.command).is_none());
+    let bindings = contexts.flat_map(|context| app.context().settings.keys.of(context));
+    let offered = bindings.filter(|binding| app.allows(&binding.action));
+    // The palette describes what the key for pause and run does now.
+    let own = offered.filter(|binding| binding.name != "pause-or-run");
     // For several bindings of one command, the palette uses the one with the narrowest context.
-    let mut described = vec![UiCommand::OpenPalette];
+    let mut described = vec![Action::Screen(ScreenAction::OpenPalette)];
     let first = own.filter(|binding| {
-        let new = !described.contains(&binding.command);
-        described.push(binding.command);
+        let new = !described.contains(&binding.action);
+        described.push(binding.action.clone());
         new
     });
     first.map(|binding| binding.about).collect()
@@ -238,10 +239,10 @@ fn keys_and_values_are_quoted_everywhere() {
         user.press("Esc");
         for (command, expected) in [
             ("status", r#""bel\u{7}"="a\u{1b}b""#),
-            ("get 'bel\u{7}'", r#"get "bel\u{7}" = "a\u{1b}b""#),
+            (r#"get "bel\u{7}""#, r#"get "bel\u{7}" = "a\u{1b}b""#),
         ] {
             user.press("Esc :");
-            user.app.prompt.set(command);
+            user.app.edit(command, command.chars().count());
             user.press("Enter");
             let screen = user.text().replace("│\n│", "");
             assert!(screen.contains(expected), "{command} at {size:?}\n{screen}");

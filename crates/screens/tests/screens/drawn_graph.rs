@@ -51,8 +51,8 @@ fn direction(sign: &str) -> Option<(i16, i16)> {
 impl DrawnGraph {
     /// Reads the pane in a theme with colours. None if it is not visible.
     pub fn of(user: &User) -> Option<Self> {
-        let pane = user.app.screens.layout(&user.app.context).pane(PaneId::Graph)?;
-        let (buffer, area, theme) = (user.buffer(), inner(pane), user.app.context.theme());
+        let pane = user.app.layout().pane(PaneId::Graph)?;
+        let (buffer, area, theme) = (user.buffer(), inner(pane), user.app.context().theme());
         let is_framed = |x: &u16, y: u16| Some(buffer[(*x, y)].bg) == theme.band().bg;
         let mut nodes = Vec::new();
         for Position { x, y } in area.positions().filter(|at| buffer[*at].symbol() == "R") {

@@ -1,8 +1,8 @@
 //! A replica in another process sends an answer and its step on different connections, in any order.
 
 use epaxos_core::control::request::Report;
+use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::screen_event::ScreenEvent;
 
@@ -12,8 +12,8 @@ use crate::user::{User, key};
 /// Enters a line at an attached monitor. Returns the reports of the cluster, which have not arrived yet.
 fn submit(line: &str) -> (User, Vec<Report>) {
     let mut user = User::new(LARGE);
-    user.app.context.settings.cluster = ShownCluster::Attached;
-    user.app.mode = Mode::Prompt;
+    user.cx().kind = RunKind::Attached;
+    user.app.set_mode(Mode::Prompt);
     user.type_in(line);
     let effects = user.app.update(ScreenEvent::Key(key("Enter")));
     let reports = effects.into_iter().flat_map(|effect| match effect {

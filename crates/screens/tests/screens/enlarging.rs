@@ -13,7 +13,7 @@ const VIEWS: [(&str, PaneId); 4] = [
 ];
 
 fn visible(viewer: &Viewer) -> Vec<PaneId> {
-    let layout = viewer.user.app.screens.layout(&viewer.user.app.context);
+    let layout = viewer.user.app.layout();
     layout.panes.into_iter().map(|(pane, _)| pane).collect()
 }
 

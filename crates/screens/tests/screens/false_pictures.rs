@@ -23,10 +23,10 @@ type Check = fn(&User) -> bool;
 
 /// No entry of a log has the colour that the legend gives to another phase.
 fn colours_are_phases(user: &User) -> bool {
-    let Some(pane) = user.app.screens.layout(&user.app.context).pane(PaneId::Logs) else {
+    let Some(pane) = user.app.layout().pane(PaneId::Logs) else {
         return false;
     };
-    let (buffer, theme, area) = (user.buffer(), user.app.context.theme(), inner(pane));
+    let (buffer, theme, area) = (user.buffer(), user.app.context().theme(), inner(pane));
     let mut has_marked = false;
     for at in area.positions().filter(|at| buffer[*at].symbol() == "•") {
         let width = area.width / u16::try_from(user.view().replicas.len()).unwrap();
@@ -65,13 +65,13 @@ fn a_fast_quorum_has_equal_attributes(user: &User) -> bool {
 
 /// The graph says "waits for" only of an instance that is not committed.
 fn the_awaited_instance_is_undecided(user: &User) -> bool {
-    let Some(pane) = user.app.screens.layout(&user.app.context).pane(PaneId::Graph) else {
+    let Some(pane) = user.app.layout().pane(PaneId::Graph) else {
         return false;
     };
     let footer = user.rows_in(pane).pop().unwrap();
     let Some((_, rest)) = footer.split_once("waits for ") else { return false };
     let awaited: InstanceId = rest.split(' ').next().unwrap().parse().expect(&footer);
-    let selected = user.app.context.selection.instance.unwrap();
+    let selected = user.app.context().selection.instance.unwrap();
     let blocks = |at| {
         let is = |id, phase: fn(Phase) -> bool| {
             user.view().replica(at).instance(id).is_some_and(|it| phase(it.phase))
@@ -99,7 +99,7 @@ fn dependencies_have_one_notation(user: &User) -> bool {
 /// Only the live cluster is slow.
 fn a_replay_has_no_slow_motion(user: &User) -> bool {
     let header = user.text().lines().next().unwrap().to_owned();
-    let is_replay = user.app.context.timeline.replay.is_some();
+    let is_replay = user.app.context().timeline.replay.is_some();
     assert!(!is_replay || !header.contains("SLOW") && !header.contains("slower"), "{header}");
     is_replay && !user.view().conditions.slow.is_off()
 }

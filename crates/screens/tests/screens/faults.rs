@@ -138,26 +138,26 @@ fn replica_keys_affect_the_replica_of_the_selected_row() {
 fn link_keys_are_rejected_on_a_replica() {
     let mut user = faults_screen();
     user.press("Left x");
-    let (message, _) = user.app.context.feedback.message.clone().unwrap();
+    let (message, _) = user.app.context().feedback.message.clone().unwrap();
     assert_eq!(message, "R0 has no link to itself");
     assert!(conditions(&user).is_open());
     user.press("Enter");
-    assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "crash R0"));
+    assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "crash R0"));
 }
 
 #[test]
 fn enter_drafts_a_command_for_the_selection() {
     let mut user = faults_screen();
     user.press("Enter");
-    assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "loss 10 R0 R1"));
+    assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "loss 10 R0 R1"));
     user.press("Enter Esc");
     assert_eq!(conditions(&user).loss.of(link(0, 1)), 10);
     user.press("Right D Enter");
-    assert_eq!(user.app.prompt.text(), "delay 5ms..40ms R0 R2");
+    assert_eq!(user.app.prompt().text(), "delay 5ms..40ms R0 R2");
     user.press("C-u");
     user.type_in("delay 0ms R0 R2");
     user.press("Enter Esc U Enter");
-    assert_eq!(user.app.prompt.text(), "dup 10 R0 R2");
+    assert_eq!(user.app.prompt().text(), "dup 10 R0 R2");
     assert_eq!(conditions(&user).link_delays.of(link(0, 2)), Delay::default());
 }
 
@@ -179,7 +179,7 @@ fn a_click_selects_a_link_and_a_second_click_drafts_a_command() {
         assert_eq!(user.panes().faults.link_cell, link(2, 3));
         user.click(x + 1, y);
         user.click(x + 1, y);
-        assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "loss 10 R2 R3"));
+        assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "loss 10 R2 R3"));
     }
 }
 

@@ -1,6 +1,9 @@
 //! Schedule searches, `until`, and background jobs. None of them blocks or interrupts the user.
 
+use epaxos_core::timeline::search::SearchOutcome;
 use epaxos_protocol::message::MessageKind;
+use epaxos_screens::Task;
+use epaxos_screens::TaskResult;
 use epaxos_screens::ids::Screen;
 use epaxos_screens::screen_event::ScreenEvent;
 
@@ -11,12 +14,15 @@ use crate::user::User;
 
 /// Completes the active search and displays its result.
 fn complete_search(user: &mut User) {
-    let (mut search, cancelled) = user.app.context.prepare_search().expect("an active search");
-    loop {
-        if let Some(found) = search.advance(1_000) {
-            return user.app.finish_search(&cancelled, Ok(found));
-        }
-    }
+    let search = user.tasks.pop().expect("an active search");
+    user.finish(search);
+}
+
+/// Ends a search as if it had reached its limit.
+fn give_up(user: &mut User, search: &Task) {
+    user.app.call(|monitor| {
+        monitor.finish_task(&search.ticket(), TaskResult::Found(SearchOutcome::Nothing))
+    });
 }
 
 #[test]
@@ -77,14 +83,14 @@ fn long_a_search_result_does_not_interrupt_the_user() {
     for activity in activities {
         let mut user = started();
         activity(&mut user);
-        let before = (user.app.context.timeline.position(), user.app.mode, user.shown());
+        let before = (user.app.context().timeline.position(), user.app.mode(), user.shown());
         complete_search(&mut user);
-        assert_eq!((user.app.context.timeline.position(), user.app.mode, user.shown()), before);
-        let name = user.app.context.timeline.run_tree.iter().last().unwrap().1.name.clone();
+        assert_eq!((user.app.context().timeline.position(), user.app.mode(), user.shown()), before);
+        let name = user.app.context().timeline.run_tree.iter().last().unwrap().1.name.clone();
         let (message, _) =
-            user.app.context.feedback.message.clone().expect("a message about the result");
+            user.app.context().feedback.message.clone().expect("a message about the result");
         assert_eq!(message, format!("{result}switch {name} shows it"));
-        user.app.overlay = None;
+        user.app.set_window(None);
         user.press("C-u Esc Esc");
         command(&mut user, &format!("switch {name}"));
         assert_eq!(user.view().total().slows, 1);
@@ -96,27 +102,27 @@ fn a_condition_that_already_holds_starts_no_search() {
     let mut user = User::conflict(LARGE);
     let steps = live_len(&user);
     let screen = command(&mut user, "find path=slow");
-    let (message, _) = user.app.context.feedback.message.clone().expect("a message");
+    let (message, _) = user.app.context().feedback.message.clone().expect("a message");
     assert!(message.starts_with("path=slow: already true at #"), "{screen}");
     assert!(message.ends_with(&format!("; to search from here, add since=#{steps}")));
-    assert!(user.app.context.jobs.search.is_none());
+    assert!(user.tasks.is_empty());
     command(&mut user, "branch");
-    let here = user.app.context.timeline.position();
+    let here = user.app.context().timeline.position();
     let screen = command(&mut user, "until phase(R0.0)=committed");
     assert!(screen.contains("phase(R0.0)=committed: already true at #"), "{screen}");
     let screen = command(&mut user, "until path=slow");
     assert!(screen.contains("path=slow: already true at #"), "{screen}");
-    assert_eq!((user.app.context.timeline.position(), live_len(&user)), (here, steps));
+    assert_eq!((user.app.context().timeline.position(), live_len(&user)), (here, steps));
     let screen = command(&mut user, "find violations");
     assert!(screen.contains("Did you mean violation?"), "{screen}");
     let screen = command(&mut user, "find banana");
     assert!(screen.contains("with \"banana\" in the lines of the trace"), "{screen}");
-    let (_, cancelled) = user.app.context.prepare_search().expect("an active search");
+    let cancelled = user.tasks.pop().expect("an active search");
     let screen = command(&mut user, "cancel");
-    assert!(screen.contains("cancelled the search for banana"), "{screen}");
+    assert!(screen.contains("searching for banana; stopped"), "{screen}");
     // The app ignores the result of a cancelled search.
-    user.app.finish_search(&cancelled, Ok(epaxos_core::timeline::search::SearchOutcome::Nothing));
-    assert!(user.text().contains("cancelled the search for banana"), "{}", user.text());
+    give_up(&mut user, &cancelled);
+    assert!(user.text().contains("searching for banana; stopped"), "{}", user.text());
 }
 
 #[test]
@@ -124,10 +130,10 @@ fn a_search_in_vain_names_its_limit_and_a_better_goal() {
     let mut user = User::conflict(LARGE);
     let advice = "\"conflict\" names no event; for a conflict, search for path=slow";
     command(&mut user, "find conflict");
-    let said = |user: &User| user.app.context.feedback.message.clone().expect("a message").0;
+    let said = |user: &User| user.app.context().feedback.message.clone().expect("a message").0;
     assert!(said(&user).ends_with(advice), "{}", said(&user));
-    let (_, cancelled) = user.app.context.prepare_search().expect("an active search");
-    user.app.finish_search(&cancelled, Ok(epaxos_core::timeline::search::SearchOutcome::Nothing));
+    let cancelled = user.tasks.pop().expect("an active search");
+    give_up(&mut user, &cancelled);
     let end = "no schedule found for conflict: the search has reached its limit";
     assert_eq!(said(&user), format!("{end}; {advice}"));
 }
@@ -166,7 +172,7 @@ fn until_stops_a_running_branch_at_the_exact_step() {
     command(&mut user, "goto #0");
     command(&mut user, "hold");
     assert_eq!(
-        (user.app.context.timeline.branch().name.as_str(), user.view().conditions.paused),
+        (user.app.context().timeline.branch().name.as_str(), user.view().conditions.paused),
         ("alt1", false)
     );
     command(&mut user, "put x 1 @R0");
@@ -236,14 +242,14 @@ fn until_violation_pauses_the_live_cluster() {
             cluster.run(&["hold kind=RecoverReply", "run"]);
         }
         let mut user = User::with(cluster, LARGE);
-        assert!(user.app.context.checks().violations().is_empty());
+        assert!(user.app.context().checks().violations().is_empty());
         command(&mut user, "until violation");
         if !paused {
-            assert!(user.app.context.checks().violations().is_empty());
+            assert!(user.app.context().checks().violations().is_empty());
             command(&mut user, "release kind=RecoverReply");
         }
-        let wrong = user.app.context.checks().violations().first().expect("a violation").at;
-        let (message, _) = user.app.context.feedback.message.clone().expect("a message");
+        let wrong = user.app.context().checks().violations().first().expect("a violation").at;
+        let (message, _) = user.app.context().feedback.message.clone().expect("a message");
         assert_eq!(message, format!("violation at #{}", wrong - 1));
         assert!(user.cluster.view().conditions.paused);
         assert_eq!((user.shown(), live_len(&user) >= wrong), (Screen::Checks, true));
@@ -261,12 +267,12 @@ fn long_jobs_do_not_block_the_user() {
     assert!(steps > 5_000, "{steps}");
     user.runs_jobs = false;
     user.press("p");
-    assert!(user.app.context.has_job());
+    assert!(user.app.context().has_job());
     assert!(user.text().contains("replaying to #"), "{}", user.text());
     user.press("2");
     assert_eq!(user.shown(), Screen::SpaceTime);
     user.press("Esc");
-    assert!(!user.app.context.has_job() && user.app.context.timeline.replay.is_none());
+    assert!(!user.app.context().has_job() && user.app.context().timeline.replay.is_none());
     assert!(user.text().contains("% done; stopped"), "{}", user.text());
     user.runs_jobs = true;
     user.press("p");
@@ -274,12 +280,12 @@ fn long_jobs_do_not_block_the_user() {
     // Nearby positions need no second replay.
     user.runs_jobs = false;
     user.press("p p p");
-    assert_eq!((shown_len(&user), user.app.context.has_job()), (steps - 4, false));
+    assert_eq!((shown_len(&user), user.app.context().has_job()), (steps - 4, false));
     user.runs_jobs = true;
 
     command(&mut user, "burst 10001");
     assert!(user.text().contains("has at most 10000 commands"), "{}", user.text());
-    assert_eq!(user.app.context.timeline.run_tree.iter().count(), 1);
+    assert_eq!(user.app.context().timeline.run_tree.iter().count(), 1);
     // `command` would press Esc, which stops a job.
     let typed = |user: &mut User, line: &str| {
         user.press(":");
@@ -292,11 +298,11 @@ fn long_jobs_do_not_block_the_user() {
     for _ in 0..3 {
         user.send(ScreenEvent::ContinueJob);
     }
-    assert!(user.app.context.has_job());
+    assert!(user.app.context().has_job());
     typed(&mut user, "put x 1");
     assert!(user.text().contains("burst 400 is still running"), "{}", user.text());
     let progress =
-        |user: &User| (user.app.context.timeline.branch().len(), user.view().in_flight.len());
+        |user: &User| (user.app.context().timeline.branch().len(), user.view().in_flight.len());
     user.press("Esc");
     let (len, in_flight) = progress(&user);
     assert!(in_flight > 0 && user.view().conditions.paused, "the branch is paused");
@@ -306,10 +312,10 @@ fn long_jobs_do_not_block_the_user() {
     user.runs_jobs = false;
     user.press("Esc $");
     typed(&mut user, "what-if #700 drop as lost");
-    assert!(user.app.context.has_job());
+    assert!(user.app.context().has_job());
     user.runs_jobs = true;
     user.press("F1 Esc");
-    assert_eq!(user.app.context.timeline.branch().name, "lost");
+    assert_eq!(user.app.context().timeline.branch().name, "lost");
     assert_eq!(user.view().total().dropped, 1);
 }
 
@@ -323,9 +329,9 @@ fn the_starting_branch_of_a_search_cannot_be_deleted() {
     command(&mut user, "switch main");
     let screen = command(&mut user, "delete-branch from-here");
     assert!(screen.contains("a search for path=slow starts in this branch"), "{screen}");
-    let (_, stale) = user.app.context.prepare_search().expect("an active search");
+    let stale = user.tasks.pop().expect("an active search");
     command(&mut user, "cancel");
     command(&mut user, "find component>1");
-    user.app.finish_search(&stale, Ok(epaxos_core::timeline::search::SearchOutcome::Nothing));
-    assert!(user.app.context.jobs.search.is_some(), "the current search continues");
+    give_up(&mut user, &stale);
+    assert!(command(&mut user, "cancel").contains("searching for component>1; stopped"));
 }

@@ -13,7 +13,7 @@ fn follows(user: &User) -> [bool; 3] {
     [
         user.panes().trace.list.follow,
         user.panes().space_time.rows.follow,
-        user.app.context.selection.follow,
+        user.app.context().selection.follow,
     ]
 }
 
@@ -30,7 +30,7 @@ fn at_breakpoint() -> User {
     let mut user =
         User::with(ScriptedCluster::after(&["put y 1", "settle", "break path=fast"]), LARGE);
     command(&mut user, "put x 1 @R1");
-    assert!(user.app.context.timeline.stopped.is_some() && user.view().conditions.paused);
+    assert!(user.app.context().timeline.stopped.is_some() && user.view().conditions.paused);
     assert_eq!(follows(&user), [false; 3], "the lists show the step that hit the breakpoint");
     user
 }
@@ -81,7 +81,7 @@ fn continuing_or_going_back_after_a_link_resumes_following() {
         command(&mut user, "put z 1 @R3");
         assert!(at_the_end(&user)[1]);
         let proposed = InstanceId::new(ReplicaId(3), 0);
-        assert_eq!(user.app.context.selection.instance, Some(proposed));
+        assert_eq!(user.app.context().selection.instance, Some(proposed));
     }
 }
 

@@ -56,10 +56,10 @@ fn components_are_bracketed_and_waiting_instances_are_named() {
 fn the_selection_follows_the_list_and_the_list_follows_the_observer() {
     let mut user = open(blocked(), (120, 40));
     user.press("g");
-    assert_eq!(user.app.context.selection.instance, Some(InstanceId::new(ReplicaId(1), 0)));
+    assert_eq!(user.app.context().selection.instance, Some(InstanceId::new(ReplicaId(1), 0)));
     user.press("j");
     assert_eq!(
-        user.app.context.selection.instance.map(|id| id.to_string()).as_deref(),
+        user.app.context().selection.instance.map(|id| id.to_string()).as_deref(),
         Some("R0.0")
     );
     user.press("o o o o");
@@ -81,7 +81,7 @@ fn the_list_includes_instances_that_the_furthest_replica_does_not_know() {
         "{screen}"
     );
     user.press("g j");
-    let selected = user.app.context.selection.instance.map(|id| id.to_string());
+    let selected = user.app.context().selection.instance.map(|id| id.to_string());
     user.press("o");
     assert!(!user.text().contains("elsewhere"), "{selected:?} {}", user.text());
 }
@@ -175,9 +175,9 @@ fn tables_shorten_dependencies_on_truncated_instances() {
     let mut cluster = ScriptedCluster::with_config(config);
     cluster.run(&["put x 1 @R1", "settle", "pause", "put z 1 @R2", "put y 1 @R0", "put y 2 @R0"]);
     let mut user = open(cluster, (200, 60));
-    user.app.context.selection.follow = false;
+    user.cx().selection.follow = false;
     for (row, slot, deps) in [(0, 1, "{R0.0} +truncated"), (2, 0, "{} +truncated")] {
-        user.app.context.selection.instance = Some(InstanceId::new(ReplicaId(row), slot));
+        user.cx().selection.instance = Some(InstanceId::new(ReplicaId(row), slot));
         user.press("+");
         let screen = user.text();
         assert!(screen.contains(deps) && !screen.contains("R1.0}"), "{screen}");

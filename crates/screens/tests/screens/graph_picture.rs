@@ -30,7 +30,7 @@ fn five_concurrent_writes() -> ScriptedCluster {
 }
 
 fn area(user: &User) -> Rect {
-    user.app.screens.layout(&user.app.context).pane(PaneId::Graph).expect("a visible graph")
+    user.app.layout().pane(PaneId::Graph).expect("a visible graph")
 }
 
 /// Returns the text of the pane with its frame.
@@ -61,7 +61,7 @@ fn names(user: &User) -> Vec<String> {
 }
 
 fn selected(user: &User) -> String {
-    user.app.context.selection.instance.expect("a selection").to_string()
+    user.app.context().selection.instance.expect("a selection").to_string()
 }
 
 /// Returns the number before a word in the frame of the pane, or 0.
@@ -97,7 +97,7 @@ fn the_first_command_appears_without_any_edge() {
 fn nodes_lie_in_the_lanes_of_their_leaders_in_the_order_of_execution() {
     let mut user = picture_of(ScriptedCluster::after(&["burst 10 conflict=50", "settle"]));
     user.press("+");
-    let executed = &user.view().replica(user.app.context.selection.order_observer()).executed;
+    let executed = &user.view().replica(user.app.context().selection.order_observer()).executed;
     assert_eq!(names(&user), executed.iter().map(ToString::to_string).collect::<Vec<_>>());
     let mut nodes = nodes(&user);
     nodes.sort_by_key(|(_, y, _)| *y);
@@ -172,7 +172,7 @@ fn keys_and_clicks_select_nodes() {
     for (keys, index) in [("g", 0), ("Right", 1), (". l", 3), ("Left", 2), ("G", 4)] {
         user.press(keys);
         assert_eq!(selected(&user), order[index], "{keys}");
-        assert_eq!(user.app.context.selection.follow, keys == "G");
+        assert_eq!(user.app.context().selection.follow, keys == "G");
     }
     for (x, y, name) in nodes(&user) {
         user.click(x + 5, y);
@@ -233,7 +233,8 @@ fn an_observer_shows_a_dependency_that_it_does_not_know() {
 fn without_colours_and_unicode_the_picture_has_lines_outlines_and_phases() {
     let mut user = picture_of(five_concurrent_writes());
     run(&mut user, &["get x @R1"]);
-    (user.app.context.settings.ascii, user.app.context.settings.theme) = (true, Theme::Mono);
+    user.cx().settings.ascii = true;
+    user.cx().settings.theme = Theme::Mono;
     let text = pane(&user);
     assert!(text.is_ascii() && !text.contains('?'), "{text}");
     for part in ["R0.0 put x 0", "R1.1 P get x", "->", "<-", "cycle of 5", ":"] {

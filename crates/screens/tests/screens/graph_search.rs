@@ -7,6 +7,7 @@ use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 use epaxos_screens::area::inner;
 use epaxos_screens::ids::PaneId;
+use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
 use crate::random_run::RandomRun;
@@ -49,7 +50,7 @@ fn the_graph_and_the_logs_agree_with_the_trace() {
 fn look_around(run: &mut RandomRun, logs: &[TracedLog]) {
     let RandomRun { user, random, .. } = run;
     let observer = user.view().ids().nth(random.usize(..4 * logs.len()));
-    let selection = &mut user.app.context.selection;
+    let selection = &mut user.cx().selection;
     selection.observer = observer;
     let log = &logs[random.usize(..logs.len())];
     let previous = log.previous.iter().flat_map(|it| it.instances.keys());
@@ -57,11 +58,11 @@ fn look_around(run: &mut RandomRun, logs: &[TracedLog]) {
         Some(id) if random.u8(..3) > 0 => selection.select(*id),
         _ => selection.follow = true,
     }
-    user.app.overlay = None;
+    user.app.set_window(None);
     user.press(["1", "1", "3"][random.usize(..3)]);
     // The answer to a list would cover a part of the panes.
-    user.app.overlay = None;
-    user.app.settle();
+    user.app.set_window(None);
+    user.send(ScreenEvent::Frame);
 }
 
 /// The graph that the pane should show a part of.
@@ -76,7 +77,7 @@ struct TracedGraph<'a> {
 
 impl<'a> TracedGraph<'a> {
     fn of(run: &'a RandomRun, logs: &'a [TracedLog]) -> Self {
-        let selection = &run.user.app.context.selection;
+        let selection = &run.user.app.context().selection;
         let executor = &logs[selection.order_observer().index()];
         let is_source = |at: usize| selection.observer.is_none_or(|it| it.index() == at);
         let mut known = BTreeMap::<InstanceId, &Traced>::new();
@@ -155,7 +156,7 @@ impl<'a> TracedGraph<'a> {
     }
 
     fn check_arrows(&self, drawn: &DrawnGraph, met: &mut Met) {
-        let (run, selection) = (self.run, &self.run.user.app.context.selection);
+        let (run, selection) = (self.run, &self.run.user.app.context().selection);
         let selected = selection.instance.filter(|id| self.previous(*id).is_none());
         let Some((id, own)) = selected.and_then(|id| Some((id, self.known.get(&id)?))) else {
             return;
@@ -202,7 +203,7 @@ impl<'a> TracedGraph<'a> {
             let framed =
                 drawn.nodes.iter().filter(|it| it.frame.is_some() && it.frame == node.frame);
             let framed: BTreeSet<InstanceId> = framed.map(|it| it.id).collect();
-            let is_selected = run.user.app.context.selection.instance == Some(node.id);
+            let is_selected = run.user.app.context().selection.instance == Some(node.id);
             let is_whole = members.iter().all(|id| drawn.nodes.iter().any(|it| it.id == *id));
             let (shown, size) = (framed.len(), members.len());
             if node.frame.is_none() {
@@ -229,7 +230,7 @@ impl<'a> TracedGraph<'a> {
 }
 
 fn check_logs(run: &RandomRun, logs: &[TracedLog], met: &mut Met) {
-    let Some(pane) = run.user.app.screens.layout(&run.user.app.context).pane(PaneId::Logs) else {
+    let Some(pane) = run.user.app.layout().pane(PaneId::Logs) else {
         return;
     };
     let lines = rows(&run.user.buffer(), inner(pane));
@@ -267,7 +268,7 @@ fn check_column(
     cells: &[String],
     met: &mut Met,
 ) -> usize {
-    let selected = run.user.app.context.selection.instance;
+    let selected = run.user.app.context().selection.instance;
     let holders = logs.iter().filter_map(|it| Some((it.epoch, it.instances.get(&selected?)?)));
     let holders: Vec<_> = holders.collect();
     let best = holders.iter().map(|(epoch, it)| (*epoch, it.phase)).max();

@@ -20,13 +20,13 @@ fn after(replicas: usize, script: &str, size: (u16, u16)) -> User {
 }
 
 fn select(user: &mut User, id: InstanceId) -> DrawnGraph {
-    user.app.context.selection.select(id);
+    user.cx().selection.select(id);
     user.tick(0);
     DrawnGraph::of(user).expect("a visible graph")
 }
 
 fn pane(user: &User, pane: PaneId) -> Vec<String> {
-    let area = user.app.screens.layout(&user.app.context).pane(pane).expect("a visible pane");
+    let area = user.app.layout().pane(pane).expect("a visible pane");
     rows(&user.buffer(), inner(area))
 }
 
@@ -56,7 +56,7 @@ fn an_edge_to_an_earlier_instance_of_a_row_is_dashed_and_explained() {
     let drawn = DrawnGraph::of(&user).unwrap();
     assert_eq!(drawn.arrows, [(id("R1.0"), false), (id("R1.1"), true)].into());
     assert!(drawn.rows[0].contains("dashed: an indirect dependency"), "{}", user.text());
-    user.app.context.settings.ascii = true;
+    user.cx().settings.ascii = true;
     assert!(pane(&user, PaneId::Graph).concat().contains("...."), "{}", user.text());
 }
 
@@ -142,7 +142,7 @@ fn lesson_at(number: usize, text: &str) -> User {
         if user.text().contains(text) {
             return user;
         }
-        let shown = user.panes().lesson.shown_lesson().expect("a lesson");
+        let shown = user.app.context().lesson().expect("a lesson");
         user.press(if shown.lesson.steps[shown.page].question.is_some() { "a n" } else { "n" });
     }
     panic!("no {text}\n{}", user.text());
@@ -199,7 +199,7 @@ fn under_a_load_each_node_has_its_command_and_the_subject_its_arrows() {
                 let command = user.view().payload(node.id).unwrap().to_string();
                 assert!(node.label.ends_with(&command), "{}", user.text());
             }
-            let subject = user.app.context.selection.instance.unwrap();
+            let subject = user.app.context().selection.instance.unwrap();
             let deps = user.view().best_known(subject).unwrap().attributes.deps;
             assert!(deps.iter().all(|on| drawn.arrows.contains(&(on, true))), "{}", user.text());
         }

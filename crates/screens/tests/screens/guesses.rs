@@ -51,7 +51,7 @@ fn a_refused_guess_is_an_error_with_the_corrected_line() {
         ("back #3", "goto #3"),
     ] {
         let viewer = after(&[guess]);
-        assert!(viewer.user.app.prompt.error().expect(guess).message.contains(line), "{guess}");
+        assert!(viewer.user.app.prompt().error().expect(guess).message.contains(line), "{guess}");
         assert!(viewer.user.view().log.is_empty());
     }
 }
@@ -74,7 +74,7 @@ fn long_back_counts_steps_pages_and_moves() {
 
 #[test]
 fn every_command_has_the_same_comments() {
-    assert_eq!(after(&["theme light # x"]).user.app.context.theme(), Theme::Light);
+    assert_eq!(after(&["theme light # x"]).user.app.context().theme(), Theme::Light);
     for line in [
         "graph",
         "goto #3",
@@ -83,11 +83,11 @@ fn every_command_has_the_same_comments() {
         "filter to=R2",
         "observer R2",
         "@R2",
-        "present",
+        "stage",
         "bookmark 'a # b'",
     ] {
         let plain = after(&["put x 1", line]);
-        assert_eq!(plain.user.app.prompt.error(), None);
+        assert_eq!(plain.user.app.prompt().error(), None);
         for comment in ["# it's a note", "#note"] {
             assert_eq!(
                 after(&["put x 1", &format!("{line} {comment}")]).user.text(),
@@ -112,7 +112,7 @@ fn filter_break_and_hold_know_a_link() {
 fn a_click_chooses_the_leader_and_leaves_the_keys_at_the_prompt() {
     for (size, place) in [(SMALL, "at R1"), (LARGE, "at R1"), (LARGE, "R1  │")] {
         let mut viewer = Viewer::new(5, size, &["put x 1"]);
-        viewer.user.app.context.settings.front_end = FrontEnd::Terminal;
+        viewer.user.cx().settings.front_end = FrontEnd::Terminal;
         viewer.watch(3);
         let (column, row) = viewer.user.find(place).unwrap();
         viewer.click(column, row);
@@ -135,7 +135,7 @@ fn no_click_into_a_pane_takes_the_keys() {
         let mut viewer = after(&["put x 1", "pause", "put x 2", screen]);
         for (column, row) in [(20, 4), (50, 10), (10, 17), (70, 17), (79, 0), (79, 20)] {
             viewer.click(column, row);
-            assert_eq!(viewer.user.app.mode, Mode::Prompt, "{screen} at {column}, {row}");
+            assert_eq!(viewer.user.app.mode(), Mode::Prompt, "{screen} at {column}, {row}");
         }
     }
 }
@@ -167,7 +167,7 @@ fn a_question_makes_its_instance_the_subject() {
     let mut viewer =
         Viewer::new(5, LARGE, &["slow", "put x 1", "put x 2", "load 3/s", "put x 3", "why R0.1"]);
     viewer.watch(10);
-    assert_eq!(viewer.user.app.context.selection.instance.unwrap().to_string(), "R0.1");
+    assert_eq!(viewer.user.app.context().selection.instance.unwrap().to_string(), "R0.1");
     viewer.enter("put z 1 @R2");
     viewer.watch_for("Instance R2.", 0);
 }
@@ -176,9 +176,9 @@ fn a_question_makes_its_instance_the_subject() {
 fn shortcuts_edit_the_line_on_a_russian_keyboard() {
     let mut viewer = after(&[]);
     viewer.press("g e t Space ф Space x C-ц A-и y");
-    assert_eq!(viewer.user.app.prompt.text(), "get yф ");
+    assert_eq!(viewer.user.app.prompt().text(), "get yф ");
     viewer.press("C-с");
-    assert!(viewer.user.app.prompt.text().is_empty() && viewer.user.effects.is_empty());
+    assert!(viewer.user.app.prompt().text().is_empty() && viewer.user.effects.is_empty());
 }
 
 #[test]

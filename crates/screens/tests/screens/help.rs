@@ -11,7 +11,7 @@ use crate::{LARGE, SIZES, SMALL};
 
 /// Returns the essential commands, except those in `unavailable`.
 fn essentials(unavailable: &[&str]) -> Vec<&'static str> {
-    let names = "put slow load pause step crash why learn demo present reset quit".split(' ');
+    let names = "put slow load pause step crash why learn demo stage reset quit".split(' ');
     names.filter(|name| !unavailable.contains(name)).collect()
 }
 
@@ -70,23 +70,27 @@ fn the_first_screen_names_the_program_and_has_its_offers_at_every_size() {
 fn the_key_of_the_stage_works_at_the_empty_prompt() {
     let mut user = User::new(SMALL);
     user.press(": V");
-    assert!(user.app.context.settings.presenting);
+    assert!(user.app.context().settings.presenting);
     assert!(user.text().contains("V leave stage"), "{}", user.text());
     user.type_in("put V");
-    assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "put V"));
+    assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "put V"));
 }
 
 #[test]
-fn the_palette_begins_with_the_essentials_and_ends_with_the_keys_of_the_line() {
+fn the_palette_begins_with_the_essentials_and_lists_each_command_once() {
     for (size, _) in SIZES {
         for keys in ["?", ": ?"] {
             let mut user = User::new(size);
             user.press(keys);
-            let Some(Overlay::Palette(palette)) = &user.app.overlay else { panic!("it is open") };
+            let Some(Overlay::Palette(palette)) = &user.app.window() else { panic!("it is open") };
             let names = (0..palette.len()).map(|index| &*palette.entry(index).unwrap().command);
             let names: Vec<_> = names.collect();
             assert!(names.starts_with(&essentials(&["step"])), "{names:?}");
-            assert_eq!(names.last() == Some(&"history-forward"), keys == ": ?", "{names:?}");
+            let last = &palette.entry(palette.len() - 1).unwrap().about;
+            assert!(names.last() == Some(&"") && !last.is_empty(), "{last}");
+            let mut commands: Vec<_> = names.iter().filter(|name| !name.is_empty()).collect();
+            commands.sort();
+            assert!(commands.windows(2).all(|pair| pair[0] != pair[1]), "{commands:?}");
             let text = user.text();
             assert!(text.contains("│Essentials") && text.contains(":learn"), "{text}");
             assert_eq!(text.contains("a letter needs Esc first"), keys == ": ?", "{text}");
@@ -99,8 +103,8 @@ fn the_keys_of_the_focused_pane_follow_the_essentials() {
     let mut user = User::held(LARGE);
     user.press("?");
     let row = |text| user.find(text).unwrap_or_else(|| panic!("{text}\n{}", user.text())).1;
-    assert!(row(":run ") < row("This pane") && row("This pane") < row(":hold-kind"));
-    assert!(row(":hold-kind") < row("Read and write"));
+    assert!(row(":run ") < row("This pane") && row("This pane") < row("Hold "));
+    assert!(row("Hold ") < row("Read and write"));
 }
 
 #[test]
@@ -109,7 +113,7 @@ fn a_click_in_the_palette_runs_a_command_and_no_heading() {
     user.press("?");
     let (column, row) = user.find("This pane").unwrap();
     user.click(column, row);
-    assert!(matches!(user.app.overlay, Some(Overlay::Palette(_))));
+    assert!(matches!(user.app.window(), Some(Overlay::Palette(_))));
     let (column, row) = user.find(":learn").unwrap();
     user.click(column, row);
     assert_eq!(user.shown(), Screen::Lesson);
@@ -132,7 +136,7 @@ fn help_fits_one_screen_and_its_topics_name_each_command_once() {
     let listed =
         topics.map(|topic| output(&format!("help {topic}")).0).collect::<Vec<_>>().join("\n");
     assert!(listed.lines().any(|line| line.starts_with("pause") && line.ends_with("[Space]")));
-    assert!(listed.contains("[b in faults]"), "{listed}");
+    assert!(listed.contains("[x in faults]"), "{listed}");
     let names = crate::shell::names();
     let name_of = |line: &str| {
         let fitting = names.iter().filter(|name| line.starts_with(&format!("{name} ")));

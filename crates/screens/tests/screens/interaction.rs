@@ -2,12 +2,14 @@
 
 use epaxos_core::observe::filter::Filter;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_screens::action::Action;
+use epaxos_screens::action::PlayerAction;
 use epaxos_screens::app::Mode;
-use epaxos_screens::command::UiCommand;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
+use epaxos_screens::pane_key::PaneKey;
 use epaxos_screens::panes::messages::deliverables::Deliverable;
 use epaxos_screens::screen_event::ScreenEvent;
 use proptest::prelude::*;
@@ -39,7 +41,7 @@ fn a_typed_command_is_executed_and_answered() {
     user.type_in("get x");
     user.press("Enter");
     assert!(user.text().contains("get x = 1"), "{}", user.text());
-    assert_eq!(user.app.context.selection.target, ReplicaId(3));
+    assert_eq!(user.app.context().selection.target, ReplicaId(3));
     assert!(user.text().contains("R3>"));
 }
 
@@ -140,7 +142,7 @@ fn the_filter_applies_while_the_user_types() {
     let some = user.panes().trace.list.len(user.view());
     assert!(0 < some && some < all);
     user.press("Enter");
-    assert_eq!((user.app.mode, user.panes().trace.list.len(user.view())), (Mode::Normal, some));
+    assert_eq!((user.app.mode(), user.panes().trace.list.len(user.view())), (Mode::Normal, some));
     user.press("i");
     user.type_in("put x 3");
     user.press("Enter Esc");
@@ -159,7 +161,7 @@ fn the_palette_executes_the_chosen_command() {
     user.press("?");
     user.type_in(":burst");
     user.press("Enter");
-    assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "burst "));
+    assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "burst "));
     for (typed, paused) in [("run", false), ("pause", true), ("hold", true)] {
         user.press("Esc ?");
         user.type_in(typed);
@@ -168,7 +170,7 @@ fn the_palette_executes_the_chosen_command() {
     }
     assert!(user.cluster.view().conditions.holds.iter().any(Filter::is_any));
     user.press("i F1");
-    assert!(matches!(user.app.overlay, Some(Overlay::Palette(_))), "F1 works at the prompt");
+    assert!(matches!(user.app.window(), Some(Overlay::Palette(_))), "F1 works at the prompt");
 }
 
 /// The table of an instance and the start of its dependency picture are visible immediately.
@@ -185,11 +187,17 @@ fn an_instance_is_explained_without_scrolling() {
 
 #[test]
 fn the_palette_offers_only_available_commands() {
-    let offers = |user: &User, command: UiCommand| user.app.can_execute(command);
+    let offers = |user: &User, command: Action| user.app.allows(&command);
     let user = User::new(LARGE);
-    assert!(!offers(&user, UiCommand::Drop) && !offers(&user, UiCommand::Step));
+    assert!(
+        !offers(&user, Action::Pane(PaneKey::Drop))
+            && !offers(&user, Action::Player(PlayerAction::Step))
+    );
     let user = User::held(LARGE);
-    assert!(offers(&user, UiCommand::Drop) && offers(&user, UiCommand::Step));
+    assert!(
+        offers(&user, Action::Pane(PaneKey::Drop))
+            && offers(&user, Action::Player(PlayerAction::Step))
+    );
 }
 
 #[test]
@@ -198,15 +206,15 @@ fn long_output_can_be_scrolled() {
     user.press("i");
     user.type_in("help all");
     user.press("Enter");
-    assert!(matches!(user.app.overlay, Some(Overlay::Output(_))));
+    assert!(matches!(user.app.window(), Some(Overlay::Output(_))));
     let first = user.text();
     user.press("PgDn");
     assert_ne!(user.text(), first);
     user.press("PgUp");
     assert_eq!(user.text(), first);
     user.press("Esc");
-    assert!(user.app.overlay.is_none());
-    assert_eq!(user.app.mode, Mode::Prompt, "Esc closes only the output");
+    assert!(user.app.window().is_none());
+    assert_eq!(user.app.mode(), Mode::Prompt, "Esc closes only the output");
 }
 
 #[test]
@@ -226,15 +234,15 @@ fn alt_with_a_key_acts_as_escape_and_the_key() {
     let mut user = User::new(SMALL);
     user.press("i");
     user.press("A-q");
-    assert_eq!((user.app.mode, &user.effects[..]), (Mode::Normal, &[UiEffect::Quit][..]));
+    assert_eq!((user.app.mode(), &user.effects[..]), (Mode::Normal, &[UiEffect::Quit][..]));
     user.press("i A-C-z");
-    assert_eq!((user.app.mode, &user.effects[1..]), (Mode::Normal, &[UiEffect::Suspend][..]));
+    assert_eq!((user.app.mode(), &user.effects[1..]), (Mode::Normal, &[UiEffect::Suspend][..]));
     user.press("i");
     user.type_in("put x");
     // In a line, such keys edit it or do nothing, as in a shell.
     user.press("A-q A-b A-d");
     assert_eq!(user.effects.len(), 2);
-    assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "put "));
+    assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "put "));
 }
 
 #[test]
@@ -244,7 +252,7 @@ fn pasted_commands_are_executed_together_or_not_at_all() {
     assert_eq!(user.cluster.view().total().proposals, 2);
     user.send(ScreenEvent::Paste("put x 3\nputt x 4\n".to_owned()));
     assert_eq!(user.cluster.view().total().proposals, 2);
-    assert_eq!(user.app.prompt.text(), "putt x 4");
+    assert_eq!(user.app.prompt().text(), "putt x 4");
     assert!(user.text().contains("pasted line 2 of 2"), "{}", user.text());
 }
 
@@ -254,11 +262,11 @@ fn a_rejected_line_stays_at_the_prompt() {
     user.press("i");
     user.type_in("put ключ");
     user.press("Enter");
-    assert_eq!(user.app.prompt.text(), "put ключ");
+    assert_eq!(user.app.prompt().text(), "put ключ");
     assert!(user.text().contains("put needs the value"));
     user.type_in(" ценность");
     user.press("Enter");
-    assert_eq!(user.app.prompt.text(), "");
+    assert_eq!(user.app.prompt().text(), "");
     assert_eq!(user.cluster.view().total().proposals, 1);
 }
 
@@ -280,7 +288,7 @@ fn a_click_selects_and_a_second_click_delivers() {
     user.click(column, row);
     assert_eq!(user.focused(), PaneId::Instances);
     assert_eq!(
-        user.app.context.selection.instance.map(|selected| selected.to_string()).as_deref(),
+        user.app.context().selection.instance.map(|selected| selected.to_string()).as_deref(),
         Some("R0.0")
     );
 }
@@ -328,7 +336,7 @@ fn long_a_frame_of_a_long_run_allocates_as_much_as_one_of_a_short_run() {
 }
 
 #[derive(Clone, Debug)]
-enum Action {
+enum Input {
     Keys(String),
     Type(String),
     Line(&'static str),
@@ -340,7 +348,7 @@ enum Action {
 
 const NAMED: &str = "Enter Esc Tab BackTab Up Down Left Right PgUp PgDn Space F1 C-d C-u C-l";
 
-fn action() -> impl Strategy<Value = Action> {
+fn action() -> impl Strategy<Value = Input> {
     let named: Vec<&str> = NAMED.split(' ').collect();
     let lines = [
         "put x 1",
@@ -360,14 +368,14 @@ fn action() -> impl Strategy<Value = Action> {
         "oops",
     ];
     prop_oneof![
-        4 => proptest::sample::select(named).prop_map(|key| Action::Keys(key.to_owned())),
-        4 => "[1-4nduhrwofimgGjkl/?: ]".prop_map(|key| Action::Keys(key.replace(' ', "Space"))),
-        2 => proptest::sample::select(lines.to_vec()).prop_map(Action::Line),
-        1 => "\\PC{0,8}".prop_map(Action::Type),
-        1 => "\\PC{0,8}(\n\\PC{0,8})?".prop_map(Action::Paste),
-        2 => (0u16..200, 0u16..60).prop_map(|(width, height)| Action::Resize(width, height)),
-        1 => (0u16..200, 0u16..60).prop_map(|(column, row)| Action::Click(column, row)),
-        1 => (0u64..9).prop_map(Action::Tick),
+        4 => proptest::sample::select(named).prop_map(|key| Input::Keys(key.to_owned())),
+        4 => "[1-4nduhrwofimgGjkl/?: ]".prop_map(|key| Input::Keys(key.replace(' ', "Space"))),
+        2 => proptest::sample::select(lines.to_vec()).prop_map(Input::Line),
+        1 => "\\PC{0,8}".prop_map(Input::Type),
+        1 => "\\PC{0,8}(\n\\PC{0,8})?".prop_map(Input::Paste),
+        2 => (0u16..200, 0u16..60).prop_map(|(width, height)| Input::Resize(width, height)),
+        1 => (0u16..200, 0u16..60).prop_map(|(column, row)| Input::Click(column, row)),
+        1 => (0u64..9).prop_map(Input::Tick),
     ]
 }
 
@@ -382,20 +390,20 @@ proptest! {
         ascii in any::<bool>(),
     ) {
         let mut user = User::with(ScriptedCluster::new(replicas), (100, 30));
-        user.app.context.settings.ascii = ascii;
+        user.cx().settings.ascii = ascii;
         for action in actions {
             match action {
-                Action::Keys(keys) => user.press(&keys),
-                Action::Type(text) => user.type_in(&text),
-                Action::Line(line) => {
+                Input::Keys(keys) => user.press(&keys),
+                Input::Type(text) => user.type_in(&text),
+                Input::Line(line) => {
                     user.press("Esc Esc i C-u");
                     user.type_in(line);
                     user.press("Enter Esc");
                 }
-                Action::Paste(text) => user.send(ScreenEvent::Paste(text)),
-                Action::Resize(width, height) => user.resize(width, height),
-                Action::Click(column, row) => user.click(column, row),
-                Action::Tick(seconds) => user.tick(seconds),
+                Input::Paste(text) => user.send(ScreenEvent::Paste(text)),
+                Input::Resize(width, height) => user.resize(width, height),
+                Input::Click(column, row) => user.click(column, row),
+                Input::Tick(seconds) => user.tick(seconds),
             }
             let buffer = user.buffer();
             prop_assert!(!ascii || picture::text(&buffer).is_ascii());

@@ -52,7 +52,7 @@ fn the_recipe_for_a_projector_leads_to_a_branch() {
                 viewer.enter(input);
             }
             viewer.watch(1);
-            assert_eq!(viewer.user.app.prompt.text(), "", "after {input}");
+            assert_eq!(viewer.user.app.prompt().text(), "", "after {input}");
         }
         for text in ["leave stage", "alt1", "R2 pre-accepts R0.0"] {
             viewer.watch_for(text, 0);

@@ -33,7 +33,7 @@ fn text_at_the_prompt_keeps_its_letters() {
     let mut user = User::new((120, 40));
     user.press("Ж");
     user.type_in("put ключ й");
-    assert_eq!(user.app.prompt.text(), "put ключ й");
+    assert_eq!(user.app.prompt().text(), "put ключ й");
     assert!(user.effects.is_empty());
 }
 
@@ -44,11 +44,11 @@ fn an_unknown_keyboard_layout_is_explained_once() {
     assert!(!user.text().contains("Latin letters"));
     user.press("ส");
     assert!(user.text().contains("switch the keyboard to Latin letters"), "{}", user.text());
-    user.app.context.feedback.message = None;
+    user.cx().feedback.message = None;
     user.press("ส");
     assert!(!user.text().contains("Latin letters"));
     // Some terminals report the Latin letter of a key.
-    user.app.context.settings.keyboard.learn('ส', 'q');
+    user.cx().settings.keyboard.learn('ส', 'q');
     user.press("ส");
     assert!(matches!(user.effects[..], [UiEffect::Quit]), "{:?}", user.effects);
 }

@@ -2,7 +2,7 @@
 
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_screens::FrontEnd;
-use epaxos_screens::context::ShownCluster;
+use epaxos_screens::RunKind;
 use epaxos_screens::effect::UiEffect;
 
 use crate::LARGE;
@@ -12,10 +12,10 @@ use crate::user::User;
 
 #[test]
 fn quitting_asks_only_if_a_bookmark_would_be_lost() {
-    for (cluster, asks) in [(ShownCluster::Own, false), (ShownCluster::Attached, true)] {
+    for (cluster, asks) in [(RunKind::default(), false), (RunKind::Attached, true)] {
         let mut user = User::conflict(LARGE);
-        user.app.context.settings.saves_runs = true;
-        user.app.context.settings.cluster = cluster;
+        user.cx().settings.saves_runs = true;
+        user.cx().kind = cluster;
         user.press("i");
         user.type_in("bookmark here");
         user.press("Enter Esc q");
@@ -25,7 +25,7 @@ fn quitting_asks_only_if_a_bookmark_would_be_lost() {
 
 fn attached(lines: &[&str]) -> User {
     let mut user = User::with(ScriptedCluster::after(lines), LARGE);
-    user.app.context.settings.cluster = ShownCluster::Attached;
+    user.cx().kind = RunKind::Attached;
     user
 }
 
@@ -40,7 +40,7 @@ const QUESTION: &str = "affects all clients of this cluster; repeat it to go ahe
 
 fn attached_person() -> User {
     let mut user = attached(&[]);
-    user.app.context.settings.front_end = FrontEnd::Terminal;
+    user.cx().settings.front_end = FrontEnd::Terminal;
     user
 }
 

@@ -10,7 +10,7 @@ use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, lessons};
 
 fn page(viewer: &Viewer) -> usize {
-    viewer.user.panes().lesson.shown_lesson().unwrap().page
+    viewer.user.app.context().lesson().unwrap().page
 }
 
 fn steps(viewer: &Viewer) -> u64 {
@@ -18,7 +18,7 @@ fn steps(viewer: &Viewer) -> u64 {
 }
 
 fn is_playing(viewer: &Viewer) -> bool {
-    viewer.user.app.context.playback.on
+    viewer.user.app.context().playback.on
 }
 
 /// Starts the second step of lesson 3, which delivers four PreAccepts after two steps.
@@ -41,7 +41,7 @@ fn every_step_plays_on_the_cluster_for_at_most_five_seconds() {
         let mut viewer = Viewer::new(5, SMALL, &[&format!("learn {}", index + 1)]);
         let mut without_clock = lessons::open(Some(index), SMALL);
         let mut before = 0;
-        for _ in 0..without_clock.app.screens.lesson().unwrap().steps.len() {
+        for _ in 0..without_clock.app.context().lesson().unwrap().lesson.steps.len() {
             let result = without_clock.view().log.len();
             assert_eq!((steps(&viewer), is_playing(&viewer)), (before, result > before));
             assert!(result == before || viewer.user.text().contains("┌ Cluster"));
@@ -77,13 +77,13 @@ fn a_step_pauses_goes_on_step_by_step_and_plays_again_without_a_branch() {
     assert_eq!(steps(&viewer), 2);
     viewer.watch(4);
     assert_eq!(viewer.user.text(), result);
-    assert_eq!(viewer.user.app.context.timeline.run_tree.iter().count(), 2);
+    assert_eq!(viewer.user.app.context().timeline.run_tree.iter().count(), 2);
 }
 
 #[test]
 fn enter_only_finishes_a_step_and_a_command_acts_on_its_result() {
     let mut viewer = begin(SMALL);
-    viewer.user.app.context.settings.front_end = FrontEnd::Terminal;
+    viewer.user.cx().settings.front_end = FrontEnd::Terminal;
     viewer.press("Enter");
     assert_eq!((page(&viewer), steps(&viewer), is_playing(&viewer)), (1, 6, false));
     viewer.press("Enter");
@@ -95,7 +95,7 @@ fn enter_only_finishes_a_step_and_a_command_acts_on_its_result() {
 #[test]
 fn reduced_motion_shows_the_result_at_once() {
     let mut viewer = Viewer::new(5, LARGE, &[]);
-    viewer.user.app.context.settings.reduces_motion = true;
+    viewer.user.cx().settings.reduces_motion = true;
     viewer.enter("learn 3");
     assert_eq!((steps(&viewer), viewer.user.app.is_moving()), (2, false));
 }
@@ -134,6 +134,6 @@ fn the_words_of_the_player_start_no_branch() {
     for (line, plays) in [("pause", false), ("play", true), ("stop", false)] {
         viewer.enter(line);
         assert_eq!(is_playing(&viewer), plays, "{line}");
-        assert!(viewer.user.app.context.timeline.is_in_lesson(), "{line}");
+        assert!(viewer.user.app.context().timeline.is_in_lesson(), "{line}");
     }
 }

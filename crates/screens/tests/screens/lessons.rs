@@ -5,13 +5,9 @@ use std::sync::LazyLock;
 
 use epaxos_core::lesson::{BUILT_IN, Lesson, LessonQuestion, find_lesson};
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_screens::app::App;
 use epaxos_screens::area::inner;
-use epaxos_screens::context::{LessonProgress, MonitorSettings};
+use epaxos_screens::context::LessonProgress;
 use epaxos_screens::ids::{PaneId, Screen};
-use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::screens::key_bindings;
-use epaxos_screens::theme::Theme;
 use ratatui::style::Modifier;
 use serde_json::json;
 
@@ -30,9 +26,7 @@ pub fn open(chosen: Option<usize>, size: (u16, u16)) -> User {
             .collect()
     });
     let mut user = User::new(size);
-    let app = App::new(ClusterConfig::new(5), MonitorSettings::new(Theme::Dark, key_bindings()));
-    user.app = app.with_lessons(PARSED.clone(), chosen);
-    user.send(ScreenEvent::Resize(size.0, size.1));
+    user.reopen(ClusterConfig::new(5), |monitor| monitor.with_lessons(PARSED.clone(), chosen));
     user
 }
 
@@ -44,16 +38,16 @@ fn assert_shows(user: &User, text: &str) {
 
 /// Returns the index of the current step of the lesson.
 fn step(user: &User) -> usize {
-    user.panes().lesson.shown_lesson().expect("a lesson").page
+    user.app.context().lesson().expect("a lesson").page
 }
 
 #[test]
 fn every_lesson_can_be_completed_and_reversed() {
     for (index, source) in BUILT_IN.iter().enumerate() {
         let mut user = open(Some(index), LARGE);
-        let steps = user.panes().lesson.shown_lesson().expect(source.name).lesson.steps.clone();
+        let steps = user.app.context().lesson().expect(source.name).lesson.steps.clone();
         for (number, step) in steps.iter().enumerate() {
-            let at = user.app.context.timeline.position().1;
+            let at = user.app.context().timeline.position().1;
             assert_shows(&user, &format!("step {} of {}", number + 1, steps.len()));
             assert_eq!(user.view().log.len(), at);
             if let Some(question) = &step.question {
@@ -73,21 +67,21 @@ fn every_lesson_can_be_completed_and_reversed() {
         assert!(user.view().log.len() < end || end == 0);
         // The lesson keeps the answers.
         assert_shows(&user, &format!("score {questions} of {questions}"));
-        assert!(user.app.context.checks().violations().is_empty(), "{}", source.name);
+        assert!(user.app.context().checks().violations().is_empty(), "{}", source.name);
     }
 }
 
 #[test]
 fn a_lesson_hides_later_steps_and_keeps_earlier_ones() {
     let mut user = open(Some(0), LARGE);
-    assert_eq!(user.app.context.timeline.branch().len(), 0);
+    assert_eq!(user.app.context().timeline.branch().len(), 0);
     user.press("n b n a");
-    let (seen, at) = (user.text(), user.app.context.timeline.position());
-    assert_eq!(user.app.context.timeline.branch().len(), at.1);
+    let (seen, at) = (user.text(), user.app.context().timeline.position());
+    assert_eq!(user.app.context().timeline.branch().len(), at.1);
     user.press("n");
-    assert!(user.app.context.timeline.branch().len() > at.1);
+    assert!(user.app.context().timeline.branch().len() > at.1);
     user.press("p");
-    assert_eq!(user.app.context.timeline.position(), at);
+    assert_eq!(user.app.context().timeline.position(), at);
     // The panes are unchanged.
     let lanes = |text: &str| -> Vec<String> {
         let beside = |line: &str| line.chars().skip(64).collect::<String>().replace('►', " ");
@@ -119,26 +113,26 @@ fn the_second_attempt_to_continue_skips_a_question() {
 fn a_command_leaves_the_lesson_and_a_key_returns_to_it() {
     let mut user = open(Some(0), LARGE);
     user.press("n b n");
-    let at = user.app.context.timeline.position();
+    let at = user.app.context().timeline.position();
     user.press(":");
     user.type_in("put x 7 @R4");
     user.press("Enter Esc");
-    assert_ne!(user.app.context.timeline.position().0, at.0);
+    assert_ne!(user.app.context().timeline.position().0, at.0);
     assert_shows(&user, "You are on your own branch, alt2.");
     user.press("1 n n");
     assert_eq!(user.shown(), Screen::Overview);
-    assert!(!user.app.context.timeline.is_in_lesson());
+    assert!(!user.app.context().timeline.is_in_lesson());
     user.press("9");
-    assert_eq!((user.shown(), user.app.context.timeline.position()), (Screen::Lesson, at));
+    assert_eq!((user.shown(), user.app.context().timeline.position()), (Screen::Lesson, at));
     // This also holds at the last step, which has no recorded successor.
     user.press("n n n n n n n n");
-    let at = user.app.context.timeline.position();
+    let at = user.app.context().timeline.position();
     user.press("2 :");
     user.type_in("put x 8");
     user.press("Enter Esc");
-    assert_ne!(user.app.context.timeline.position().0, at.0);
+    assert_ne!(user.app.context().timeline.position().0, at.0);
     user.press("L");
-    assert_eq!(user.app.context.timeline.position(), at);
+    assert_eq!(user.app.context().timeline.position(), at);
     // The lesson recreates its branch if the user has deleted it.
     user.press(":");
     user.type_in("delete-branch alt2");
@@ -147,7 +141,7 @@ fn a_command_leaves_the_lesson_and_a_key_returns_to_it() {
     user.press("Enter :");
     user.type_in("delete-branch fast-path");
     user.press("Enter Esc L");
-    assert!(user.app.context.timeline.is_in_lesson(), "{}", user.text());
+    assert!(user.app.context().timeline.is_in_lesson(), "{}", user.text());
 }
 
 #[test]
@@ -155,31 +149,30 @@ fn lessons_are_chosen_from_a_list_and_resumed() {
     let mut user = open(None, SMALL);
     assert_shows(&user, "Lessons");
     user.press("j j Enter");
-    assert_eq!(user.panes().lesson.shown_lesson().expect("a lesson").index, 2);
+    assert_eq!(user.app.context().lesson().expect("a lesson").index, 2);
     user.press("n");
     assert_eq!(step(&user), 0, "n does not skip the question");
     user.press("b n Esc");
-    assert!(user.panes().lesson.shown_lesson().is_none());
+    assert!(user.app.context().lesson().is_none());
     user.press("Enter");
     assert_eq!(step(&user), 1);
     user.press("l k Enter");
-    assert_eq!((user.panes().lesson.shown_lesson().expect("a lesson").index, step(&user)), (1, 0));
+    assert_eq!((user.app.context().lesson().expect("a lesson").index, step(&user)), (1, 0));
     // With the mouse, a click selects a lesson and a second click opens it.
     user.press("l");
     let (column, row) = user.find("Why two ballots").expect("a row");
     user.click(column, row);
-    assert!(user.panes().lesson.shown_lesson().is_none());
+    assert!(user.app.context().lesson().is_none());
     user.click(column, row);
-    assert_eq!(user.panes().lesson.shown_lesson().expect("a lesson").index, 7);
+    assert_eq!(user.app.context().lesson().expect("a lesson").index, 7);
 }
 
 #[test]
 fn lessons_are_readable_on_a_small_screen() {
     for (index, source) in sample(BUILT_IN.iter().enumerate()) {
         let mut user = open(Some(index), SMALL);
-        user.app.context.settings.ascii = true;
-        while let Some(step) = user.panes().lesson.shown_lesson().and_then(|it| it.step()).cloned()
-        {
+        user.cx().settings.ascii = true;
+        while let Some(step) = user.app.context().lesson().and_then(|it| it.step()).cloned() {
             if let Some(question) = &step.question {
                 user.press("a");
                 // The explanation is visible.
@@ -208,7 +201,7 @@ fn a_small_list_shows_the_selected_lesson_and_its_summary() {
 
 /// Returns the words in the lesson pane, separated by single spaces.
 fn lesson_text(user: &User) -> String {
-    let layout = user.app.screens.layout(&user.app.context);
+    let layout = user.app.layout();
     let area = inner(layout.pane(PaneId::Lesson).expect("the lesson is visible"));
     let screen = user.text();
     let rows = screen.lines().skip(area.y.into()).take(area.height.into());
@@ -219,18 +212,16 @@ fn lesson_text(user: &User) -> String {
 
 /// Returns the visible panes other than the lesson.
 fn side_panes(user: &User) -> Vec<PaneId> {
-    let layout = user.app.screens.layout(&user.app.context);
+    let layout = user.app.layout();
     layout.panes.iter().map(|(pane, _)| *pane).filter(|pane| *pane != PaneId::Lesson).collect()
 }
 
 /// Opens a lesson of a user, with the progress that the state folder has for it.
 fn open_text(text: &str, progress: Option<LessonProgress>, size: (u16, u16)) -> User {
     let (mut user, lesson) = (User::new(size), Lesson::parse(text).expect(text));
-    let mut settings = MonitorSettings::new(Theme::Dark, key_bindings());
-    settings.lessons.extend(progress.map(|progress| (lesson.title.clone(), progress)));
-    let app = App::new(ClusterConfig::new(5), settings);
-    user.app = app.with_lessons(vec![("mine".to_owned(), lesson)], Some(0));
-    user.send(ScreenEvent::Resize(size.0, size.1));
+    user.cx().settings.lessons.extend(progress.map(|progress| (lesson.title.clone(), progress)));
+    let mine = vec![("mine".to_owned(), lesson)];
+    user.reopen(ClusterConfig::new(5), |monitor| monitor.with_lessons(mine, Some(0)));
     user
 }
 
@@ -243,7 +234,7 @@ fn assert_readable(mut user: User) {
             assert!(shown.contains(&part), "no {part}:\n{}", user.text());
         }
     };
-    while let Some(step) = user.panes().lesson.shown_lesson().and_then(|it| it.step()).cloned() {
+    while let Some(step) = user.app.context().lesson().and_then(|it| it.step()).cloned() {
         let mut seen = vec![lesson_text(&user)];
         assert!(seen[0].starts_with(&step.heading), "{}", user.text());
         loop {
@@ -298,7 +289,7 @@ fn long_a_long_question_takes_the_rows_of_other_panes() {
 fn the_lesson_on_the_space_time_diagram_shows_it_at_every_step() {
     for size in [SMALL, LARGE, (200, 60)] {
         let mut user = open(find_lesson("space-time"), size);
-        while user.panes().lesson.shown_lesson().and_then(|it| it.step()).is_some() {
+        while user.app.context().lesson().and_then(|it| it.step()).is_some() {
             for key in ["a", "n"] {
                 let screen = user.text();
                 let lanes = screen.lines().find_map(|line| line.split_once("  client  "));
@@ -356,7 +347,7 @@ fn a_lesson_or_a_step_names_its_panes() {
             assert_eq!(side_panes(&user), [pane]);
             assert!(user.text().to_lowercase().contains(&format!(" {name} ─")), "{}", user.text());
             // The focus reaches every pane, and shows it.
-            let order = user.app.screens.layout(&user.app.context).order;
+            let order = user.app.layout().order;
             assert!(usual.iter().all(|pane| order.contains(pane)));
             for pane in &order[1..] {
                 user.press("Tab");
@@ -385,7 +376,7 @@ fn long_answers_of_the_second_release_keep_their_score() {
             for _ in 0..2 {
                 let user = open_text(source.text, serde_json::from_value(saved).ok(), LARGE);
                 assert_shows(&user, &format!("step 2 of {}, score {score} of", steps.len()));
-                saved = json!(user.app.context.settings.lessons.values().next());
+                saved = json!(user.app.context().settings.lessons.values().next());
             }
         }
     }
@@ -396,7 +387,7 @@ fn a_saved_answer_follows_its_choice_if_the_author_reorders_them() {
     let lesson = |choices: &str| format!("# T\n## One\nText.\n? Which?\n{choices}\n= So.");
     let mut user = open_text(&lesson("+ this\n- that"), None, LARGE);
     user.press("a");
-    let saved = user.app.context.settings.lessons.get("T").cloned();
+    let saved = user.app.context().settings.lessons.get("T").cloned();
     assert_shows(&open_text(&lesson("- that\n+ this"), saved.clone(), LARGE), "score 1 of 1");
     assert_shows(&open_text(&lesson("- that\n+ another"), saved, LARGE), "or press its letter");
 }
@@ -405,7 +396,7 @@ fn a_saved_answer_follows_its_choice_if_the_author_reorders_them() {
 fn every_step_has_the_cluster_and_at_most_one_more_pane() {
     for index in 0..BUILT_IN.len() {
         let mut user = open(Some(index), LARGE);
-        while user.panes().lesson.shown_lesson().is_some_and(|active| !active.is_complete()) {
+        while user.app.context().lesson().is_some_and(|active| !active.is_complete()) {
             let panes = side_panes(&user);
             assert!(panes.contains(&PaneId::Cluster) && panes.len() <= 2, "{}", user.text());
             user.press("n");

@@ -22,13 +22,13 @@ fn the_header_shows_a_load_and_its_answers_leave_the_message_alone() {
     run(&mut user, "load 0.5/s conflict=20");
     assert!(header(&user).contains("load 0.5/s"), "{}", header(&user));
     run(&mut user, "put y 1");
-    let message = user.app.context.feedback.message.clone();
+    let message = user.app.context().feedback.message.clone();
     assert!(message.as_ref().is_some_and(|(text, _)| text == "put y 1 = ok"), "{message:?}");
     user.cluster.run(&["sleep 20s"]);
     let reports = user.cluster.take_reports();
     user.send(ScreenEvent::Reports(reports));
     assert!(user.view().total().proposals > 5);
-    assert_eq!(user.app.context.feedback.message, message);
+    assert_eq!(user.app.context().feedback.message, message);
     run(&mut user, "load off");
     assert!(!header(&user).contains("load"), "{}", header(&user));
 }
@@ -40,7 +40,7 @@ fn long_a_late_answer_names_its_command_after_much_load() {
     for line in ["hold instance=R0.0", "put y 1", "load 1000/s", "sleep 700ms", "release"] {
         run(&mut user, line);
     }
-    let message = user.app.context.feedback.message.clone();
+    let message = user.app.context().feedback.message.clone();
     assert_eq!(message.map(|(text, _)| text).as_deref(), Some("put y 1 = ok"));
 }
 
@@ -71,7 +71,7 @@ fn long_a_branch_has_its_own_load() {
 fn a_late_answer_of_the_demo_leaves_that_of_the_user_alone() {
     let mut user = User::new(LARGE);
     user.cluster.run(&["hold instance=R4.0"]);
-    user.app.context.start_demo();
+    user.model().start_demo();
     user.tick(0);
     user.tick(5);
     assert!(user.text().contains("write z at once"), "{}", user.text());

@@ -109,10 +109,10 @@ fn a_name_that_returns_is_no_disagreement() {
     let id = InstanceId::new(ReplicaId(2), 1);
     let payload = |at: usize| user.view().replicas[at].instance(id).unwrap().payload.to_string();
     assert_ne!(payload(2), payload(3));
-    assert_eq!(user.app.context.selection.instance, Some(id));
+    assert_eq!(user.app.context().selection.instance, Some(id));
     assert_shows(&user, &["×R2.1", "►R2.1", "same decision on 3/3 replicas", "checks ok"]);
     assert_screen!("members_removed_120x40", user);
-    user.app.context.settings.ascii = true;
+    user.cx().settings.ascii = true;
     assert_shows(&user, &["xR2.1", "cut {} ---"]);
 }
 
@@ -145,7 +145,7 @@ fn selections_survive_a_position_with_fewer_replicas() {
         for _ in 0..8 {
             user.press("Tab");
             assert_shows(&user, &["3 replicas"]);
-            assert!(user.app.context.selection.replica().index() < 3);
+            assert!(user.app.context().selection.replica().index() < 3);
         }
     }
 }
@@ -163,7 +163,7 @@ fn added_replicas_share_the_sites() {
 }
 
 fn assert_recording_replays(user: &User) {
-    let saved = SavedRun::new(&user.app.context.timeline.run_tree, &BTreeMap::new()).unwrap();
+    let saved = SavedRun::new(&user.app.context().timeline.run_tree, &BTreeMap::new()).unwrap();
     let end = saved.restore().unwrap().0.at(BranchId::MAIN, u64::MAX).unwrap();
     assert_eq!(compare([user.view(), end.view()]).diverged_at, None);
 }
@@ -196,7 +196,7 @@ fn every_step_has_screens_answers_and_exports() {
     let mut user = whole_run();
     ask_everything(user.view(), 0);
     for step in sample(0..user.view().log.len()) {
-        user.app.context.go_to_and_report(BranchId::MAIN, step + 1);
+        user.go_to(step + 1);
         let (width, height) = if step % 2 == 0 { LARGE } else { SMALL };
         user.resize(width, height);
         let is_boundary = user.view().log.get(step).unwrap().changes().next().is_some();
@@ -205,7 +205,7 @@ fn every_step_has_screens_answers_and_exports() {
             let text = user.text();
             assert_has_no_stand_in(&text);
             assert!(!text.contains("DIFFER:") && !text.contains("BROKEN"), "{text}");
-            assert_ne!(user.app.context.selection.instance, Some(InstanceId::NONE));
+            assert_ne!(user.app.context().selection.instance, Some(InstanceId::NONE));
         }
         ask_everything(user.view(), step);
         // The last page contains all steps.
@@ -225,7 +225,7 @@ fn a_branch_is_exported_with_its_changes() {
     let user = whole_run();
     assert_recording_replays(&user);
     let write = |format: BranchFormat| {
-        format.write(&user.app.context.timeline.run_tree, BranchId::MAIN).unwrap()
+        format.write(&user.app.context().timeline.run_tree, BranchId::MAIN).unwrap()
     };
     let script = write(BranchFormat::Script);
     for line in ["wipe R2", "replace R2 @R0", "wipe R4", "resize 5 @R0", "resize 3 @R0"] {
@@ -237,7 +237,7 @@ fn a_branch_is_exported_with_its_changes() {
 #[test]
 fn what_if_compare_and_search_cross_epochs() {
     let mut user = after(3, &["put x 1;resize 5;settle;put x 2 @R4;settle"], LARGE);
-    let (original, tree) = (user.view().clone(), &mut user.app.context.timeline.run_tree);
+    let (original, tree) = (user.view().clone(), &mut user.cx().timeline.run_tree);
     for (crashed, epoch) in [(0, "0"), (2, "1")] {
         let crash = StepChange::Crash(Some(ReplicaId(crashed)));
         let (_, changed) = tree.what_if(BranchId::MAIN, 1, &crash, None).unwrap();

@@ -96,7 +96,7 @@ fn traced(view: &View) -> Traced {
 /// Returns the trace, after it has compared the screens with it.
 fn check(run: &mut RandomRun) -> Traced {
     let traced = traced(run.user.cluster.view());
-    run.user.app.overlay = None;
+    run.user.app.set_window(None);
     run.user.resize(ROOMY.0, ROOMY.1);
     run.user.press("4");
     run.user.focus(PaneId::Charts);

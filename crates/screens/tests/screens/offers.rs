@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_protocol::instance::Path;
+use epaxos_screens::RunKind;
+use epaxos_screens::action::Action;
+use epaxos_screens::action::CourseAction;
 use epaxos_screens::app::Mode;
-use epaxos_screens::command::UiCommand;
-use epaxos_screens::context::ShownCluster;
 use epaxos_screens::context::faults::is_faulty;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::ids::{PaneId, Screen};
@@ -52,10 +53,11 @@ fn screen(seed: u64, way: usize, is_at_prompt: bool) -> User {
         }
         (None, _) => lessons::open(seed.checked_sub(1).map(|it| (it % 8) as usize), LARGE),
     };
-    (user.app.overlay, user.cluster.settles) = (None, false);
-    user.app.context.settings.starts_clusters = true;
+    user.app.set_window(None);
+    user.cluster.settles = false;
+    user.cx().settings.starts_clusters = true;
     user.press(WAYS.get(way).or(LESSON_WAYS.get(way.saturating_sub(WAYS.len()))).unwrap());
-    if is_at_prompt && user.app.overlay.is_none() {
+    if is_at_prompt && user.app.window().is_none() {
         user.press(":");
     }
     user.effects.clear();
@@ -72,8 +74,9 @@ fn click(user: &mut User, offer: &Offer) {
 
 /// Returns all that an offer can change, except where the keys go.
 fn outcome(mut user: User) -> (String, Vec<UiEffect>) {
-    let prompt = (user.app.mode == Mode::Prompt && !user.app.prompt.text().is_empty()).to_string();
-    user.app.mode = Mode::Normal;
+    let prompt =
+        (user.app.mode() == Mode::Prompt && !user.app.prompt().text().is_empty()).to_string();
+    user.app.set_mode(Mode::Normal);
     user.send(ScreenEvent::Paste(String::new()));
     (prompt + &user.text(), user.effects)
 }
@@ -89,12 +92,12 @@ fn last_input(user: &User) -> &StepInput {
 /// Whether the change from one screen to another is what a label says.
 #[expect(clippy::too_many_lines, reason = "a table")]
 fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
-    let (old, new) = (&before.app.context, &after.app.context);
+    let (old, new) = (before.app.context(), after.app.context());
     let (conditions, text) = (&after.view().conditions, after.text());
-    let steps = |user: &User| user.app.context.timeline.position().1;
+    let steps = |user: &User| user.app.context().timeline.position().1;
     let down = |user: &User| user.view().replicas.iter().filter(|it| !it.up).count();
     let hop = |user: &User| user.view().conditions.slow.hop();
-    let page = |user: &User| user.panes().lesson.shown_lesson().map(|it| (it.index, it.page));
+    let page = |user: &User| user.app.context().lesson().map(|it| (it.index, it.page));
     let new_steps = || after.view().log.iter().filter(|it| it.id >= before.view().log.len());
     let proposes = |start: &str| {
         let commands = new_steps().filter_map(|entry| match &entry.step.input {
@@ -107,7 +110,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
     match offer.label.trim_start_matches("→ ").trim_start_matches("Type ") {
         name if is_tab(offer) => after.shown().name() == name,
         "pause" | "holds every message" => conditions.paused,
-        "step" if offer.command() == Some(UiCommand::NextPart) => {
+        "step" if offer.is(Action::Course(CourseAction::Next)) => {
             page(after) > page(before) || text.contains("answer with")
         }
         "step" | "deliver" => steps(after) > steps(before),
@@ -162,33 +165,33 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "why" => text.contains("┌ Why") || text.contains("select an item"),
         "help" => text.contains("Available commands"),
         "legend" => text.contains("┌ legend"),
-        "close" => after.app.overlay.is_none() && after.focused() != PaneId::Why,
+        "close" => after.app.window().is_none() && after.focused() != PaneId::Why,
         "quit" => after.effects == [UiEffect::Quit],
         "demo" => new.is_in_demo(),
         "learn" | "lessons" | "all lessons" => text.contains("┌ Lessons"),
         "lesson" | "back to the lesson" => after.focused() == PaneId::Lesson,
         "starts it" | "starts the next lesson" => page(after) > page(before),
         "continue" => page(after) > page(before) || text.contains("answer with"),
-        "command" | "to type" | "propose" | "type" => after.app.mode == Mode::Prompt,
-        "pane" if before.app.mode != Mode::Normal => after.app.mode == Mode::Normal,
-        "complete" => !after.app.prompt.text().is_empty(),
+        "command" | "to type" | "propose" | "type" => after.app.mode() == Mode::Prompt,
+        "pane" if before.app.mode() != Mode::Normal => after.app.mode() == Mode::Normal,
+        "complete" => !after.app.prompt().text().is_empty(),
         "history" => {
-            after.app.prompt.text() == before.app.prompt.history().last().map_or("", |it| it)
+            after.app.prompt().text() == before.app.prompt().history().last().map_or("", |it| it)
         }
-        "filter" => matches!(after.app.mode, Mode::Filter(_)),
+        "filter" => matches!(after.app.mode(), Mode::Filter(_)),
         "pane" => after.focused() != before.focused(),
-        "full" => after.app.screens.zoomed,
+        "full" => after.app.screens().zoomed,
         "observer" => new.selection.observer != old.selection.observer,
         "numbers" => after.rows_of(PaneId::Metrics).is_some(),
         "sites, numbers" => after.rows_of(PaneId::Sites).is_some(),
         "follow" => text.matches("view held").count() < before.text().matches("view held").count(),
-        "trace" => after.app.screens.zoomed && after.focused() == PaneId::Trace,
+        "trace" => after.app.screens().zoomed && after.focused() == PaneId::Trace,
         "matrix" => text.contains("┌ Component"),
         "waiting" => text.contains("┌ Waiting"),
         "Tarjan" => text.contains("┌ Search for") != before.text().contains("┌ Search for"),
         "ring" => text.contains(" lanes"),
-        _ if matches!(offer.command(), Some(UiCommand::Answer(_))) => {
-            let active = after.panes().lesson.shown_lesson().unwrap();
+        _ if matches!(offer.command(), Some(Action::Course(CourseAction::Answer(_)))) => {
+            let active = after.app.context().lesson().unwrap();
             active
                 .question()
                 .is_some_and(|(it, chosen)| it.choices[chosen.unwrap()].text == offer.label)
@@ -224,7 +227,7 @@ fn try_offers(is_at_prompt: bool) -> usize {
         let mut unseen = offers(&before.app);
         unseen.retain(|offer| {
             let place = (!is_tab(offer)).then(|| {
-                (before.focused(), offer.area.y + 2 >= before.app.context.surface.area.height)
+                (before.focused(), offer.area.y + 2 >= before.app.context().surface.area.height)
             });
             seen.insert(format!("{} {:?} {place:?}", offer.label, offer.keys))
         });
@@ -287,7 +290,7 @@ fn only_a_choice_answers_a_question() {
         let mut user = lessons::open(Some(1), size);
         assert!(!user.text().contains("a answer"), "{}", user.text());
         click_on(&mut user, "  b  ");
-        let active = user.panes().lesson.shown_lesson().unwrap();
+        let active = user.app.context().lesson().unwrap();
         assert_eq!(active.question().unwrap().1, Some(1), "{}", user.text());
     }
 }
@@ -314,9 +317,9 @@ fn a_conflict_by_click_takes_the_slow_path_and_shows_its_commands() {
             "{}",
             user.text()
         );
-        assert_eq!(user.app.prompt.history().last().unwrap(), "put x 3 @R1");
+        assert_eq!(user.app.prompt().history().last().unwrap(), "put x 3 @R1");
         crate::stage::pass(&mut user, 3_000);
-        let subject = user.app.context.selection.instance.unwrap();
+        let subject = user.app.context().selection.instance.unwrap();
         assert_eq!(user.view().best_known(subject).unwrap().path, Some(Path::Slow));
     }
 }
@@ -334,7 +337,7 @@ fn a_covered_offer_takes_no_click() {
 fn a_click_that_changes_other_processes_asks_first() {
     for label in ["write", "crash"] {
         let mut user = User::new(LARGE);
-        user.app.context.settings.cluster = ShownCluster::Attached;
+        user.cx().kind = RunKind::Attached;
         choose(&mut user, label);
         assert!(
             user.view().log.is_empty() && user.text().contains("click again"),
@@ -345,6 +348,6 @@ fn a_click_that_changes_other_processes_asks_first() {
         assert!(!user.view().log.is_empty());
     }
     let mut user = User::conflict(LARGE);
-    user.app.context.settings.cluster = ShownCluster::ReadOnly;
+    user.cx().kind = RunKind::ReadOnly;
     assert!(offers(&user.app).iter().all(|it| !["write", "crash", "slower"].contains(&&*it.label)));
 }

@@ -1,11 +1,13 @@
 //! The monitor within a web page: its outline, its controls, and links to its lessons.
 
 use epaxos_core::challenge::CHALLENGES;
+use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::timeline::link::LinkedLesson;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_screens::FrontEnd;
-use epaxos_screens::command::UiCommand;
+use epaxos_screens::action::Action;
+use epaxos_screens::action::CourseAction;
 use epaxos_screens::offer::Offer;
 use epaxos_screens::outline::{Outline, Region};
 use epaxos_screens::prose::Piece;
@@ -18,15 +20,15 @@ use crate::viewer::Viewer;
 
 fn visitor() -> User {
     let mut user = User::new((80, 20));
-    user.app.context.settings = MonitorSettings::in_browser(Theme::Dark, key_bindings());
+    user.cx().settings = MonitorSettings::in_browser(Theme::Dark, key_bindings());
     user
 }
 
 fn open(link: &str) -> User {
     let mut user = visitor();
-    assert!(user.app.open_linked(&LinkedLesson::of(link).unwrap()));
+    assert!(user.model().open_linked(&LinkedLesson::of(link).unwrap()));
     if let Ok(run) = OpenedRun::read("the link", link.as_bytes()) {
-        assert!(run.problems.is_empty() && user.app.follow_run(&run), "{link}");
+        assert!(run.problems.is_empty() && user.model().follow_run(&run), "{link}");
     }
     user.send(ScreenEvent::Frame);
     user
@@ -68,15 +70,15 @@ fn press(user: &mut User, label: &str) {
 fn long_every_step_of_every_lesson_has_its_whole_text_and_a_link_to_it() {
     for number in 1..=BUILT_IN.len() {
         let mut user = open(&format!("#lesson={number}"));
-        let lesson = user.app.screens.lesson().unwrap().clone();
+        let lesson = user.app.context().lesson().unwrap().lesson.clone();
         for (index, step) in lesson.steps.iter().enumerate() {
             let shown = texts(&user, Region::Lesson);
             for words in step.narration.iter().chain([&step.heading]) {
                 assert!(shown.contains(words), "{words}");
             }
-            let received = open(&user.app.link().unwrap());
-            assert_eq!(received.panes().lesson.shown_lesson().unwrap().page, index);
-            assert!(received.app.context.timeline.is_in_lesson(), "{number}.{index}");
+            let received = open(&user.app.monitor().link().unwrap());
+            assert_eq!(received.app.context().lesson().unwrap().page, index);
+            assert!(received.app.context().timeline.is_in_lesson(), "{number}.{index}");
             if let Some(question) = &step.question {
                 press(
                     &mut user,
@@ -86,7 +88,7 @@ fn long_every_step_of_every_lesson_has_its_whole_text_and_a_link_to_it() {
             press(&mut user, "continue");
         }
         assert_eq!(
-            user.app.context.settings.lessons[&lesson.title].score,
+            user.app.context().settings.lessons[&lesson.title].score,
             Some(lesson.questions())
         );
     }
@@ -98,32 +100,31 @@ fn the_link_of_a_solved_challenge_is_short_and_is_no_win_of_its_receiver() {
         let mut user = open(&format!("#lesson={}", source.name));
         let offered = texts(&user, Region::Lesson);
         assert!(
-            user.app
-                .challenge_start()
+            Attempt::new(source.parse())
                 .unwrap()
                 .choices()
                 .iter()
                 .all(|possible| offered.contains(&possible.sentence))
         );
-        while !user.app.context.has_next_step() {
-            user.send(ScreenEvent::Execute(UiCommand::NextPart));
+        while !user.app.context().has_next_step() {
+            user.send(ScreenEvent::Execute(Action::Course(CourseAction::Next)));
         }
-        while user.app.context.has_next_step() {
+        while user.app.context().has_next_step() {
             press(&mut user, "next move");
         }
-        let link = user.app.link().unwrap();
+        let link = user.app.monitor().link().unwrap();
         println!("{}: {} characters", source.name, link.len());
         assert!(link.len() < 1900);
         let received = open(&link);
         assert!(texts(&received, Region::Lesson).concat().contains("Solved in"), "{}", source.name);
-        assert!(received.app.context.settings.lessons.is_empty());
+        assert!(received.app.context().settings.lessons.is_empty());
     }
 }
 
 #[test]
 fn a_slower_demo_keeps_each_sentence_longer() {
     let mut user = visitor();
-    user.app.context.start_demo();
+    user.model().start_demo();
     user.tick(0);
     press(&mut user, "Slower");
     for (second, sentence) in [(9, "Every replica leads"), (11, "write z at once")] {
@@ -151,8 +152,8 @@ fn long_random_controls_work_at_every_size() {
                 _ => user.click(rng.u16(..40), rng.u16(..14)),
             }
             user.send(ScreenEvent::Frame);
-            let context = &user.app.context;
-            let panes = user.app.screens.layout(context).panes;
+            let context = user.app.context();
+            let panes = user.app.screens().layout(context).panes;
             assert!(
                 panes
                     .iter()
@@ -166,8 +167,8 @@ fn long_random_controls_work_at_every_size() {
 #[test]
 fn the_demo_shows_at_most_four_words_for_each_second() {
     let mut viewer = Viewer::new(5, (48, 20), &[]);
-    viewer.user.app.context.settings.front_end = FrontEnd::Page;
-    viewer.user.app.context.start_demo();
+    viewer.user.cx().settings.front_end = FrontEnd::Page;
+    viewer.user.model().start_demo();
     let mut shown = Vec::new();
     for _ in 0..330 {
         viewer.glance();
@@ -194,7 +195,7 @@ fn the_demo_shows_at_most_four_words_for_each_second() {
 fn a_visitor_who_steps_reads_what_the_next_timer_will_do() {
     let mut viewer =
         Viewer::new(5, (80, 20), &["pause", "put x 1 @R1", "step", "crash R1", "step all"]);
-    viewer.user.app.context.settings.front_end = FrontEnd::Page;
+    viewer.user.cx().settings.front_end = FrontEnd::Page;
     viewer.glance();
     let narration = texts(&viewer.user, Region::Narration).join(" ");
     assert!(narration.contains(" recovers R1.0 in "), "{narration}");

@@ -15,7 +15,7 @@ const WIDE: (u16, u16) = (200, 60);
 
 /// Returns the lines within the frame of a pane.
 fn lines(user: &User, pane: PaneId) -> Vec<String> {
-    let area = user.app.screens.layout(&user.app.context).pane(pane);
+    let area = user.app.layout().pane(pane);
     let (area, buffer) = (inner(area.expect("the pane is visible")), user.buffer());
     area.rows().map(|row| row.positions().map(|at| buffer[at].symbol()).collect()).collect()
 }
@@ -131,7 +131,7 @@ fn a_narrow_log_still_counts_the_commands_of_a_batch() {
 #[test]
 fn ascii_gives_each_cell_one_character() {
     let mut user = User::with(ScriptedCluster::after(&["put 日本 値", "settle"]), LARGE);
-    user.app.context.settings.ascii = true;
+    user.cx().settings.ascii = true;
     assert!(user.buffer().content.iter().all(|cell| cell.symbol().len() == 1));
     assert_eq!(log(&user, 0), [">R0.0 X ????=??"]);
 }
@@ -150,7 +150,7 @@ fn a_click_in_a_log_selects_the_instance_and_the_replica() {
     let mut user = User::held(LARGE);
     let (x, y) = user.find("at R2").unwrap();
     user.click(x, y + 1);
-    assert_eq!(user.app.context.selection.instance.unwrap().to_string(), "R0.0");
+    assert_eq!(user.app.context().selection.instance.unwrap().to_string(), "R0.0");
     user.press("c");
     assert!(!user.view().replicas[2].up);
 }
@@ -195,7 +195,7 @@ fn a_message_travels_in_the_picture_after_its_cause_and_then_all_is_still() {
         seen.extend(
             ["●P", "○P", "●C"].into_iter().filter(|sign| in_picture(&user, sign).is_some()),
         );
-        assert!(user.app.context.clock < Some(Duration::from_secs(2)));
+        assert!(user.app.context().clock < Some(Duration::from_secs(2)));
     }
     seen.dedup();
     assert_eq!(seen, ["●P", "○P", "●C"]);
@@ -253,7 +253,7 @@ fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
             (User::with(ScriptedCluster::with_config(config), WIDE), Duration::ZERO);
         user.cluster.settles = false;
         user.press(":");
-        user.app.context.start_demo();
+        user.model().start_demo();
         play_until(&mut user, &mut now, "write z at once");
         let before = user.view().total();
         assert!(before.fasts > 0, "{}", user.text());
@@ -267,8 +267,8 @@ fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
         assert!(!user.text().contains("silent"), "{}", user.text());
         play_until(&mut user, &mut now, "crashes");
         user.type_in("put");
-        assert_eq!(user.app.prompt.text(), "put");
+        assert_eq!(user.app.prompt().text(), "put");
         assert!(user.view().replicas.iter().all(|it| it.up) && user.view().conditions.is_open());
-        assert!(user.view().load.is_none() && user.app.context.checks().violations().is_empty());
+        assert!(user.view().load.is_none() && user.app.context().checks().violations().is_empty());
     }
 }

@@ -5,7 +5,10 @@ use std::time::Duration;
 use epaxos_core::control::request::Report;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::script::service::ScriptRequest;
-use epaxos_screens::{App, MonitorSettings, PlainMonitor, Theme, key_bindings};
+use epaxos_screens::FrontEnd;
+use epaxos_screens::Monitor;
+use epaxos_screens::RunKind;
+use epaxos_screens::{MonitorSettings, PlainMonitor, Theme, key_bindings};
 use epaxos_screens::{UiEffect, Wins};
 
 use crate::scripted_cluster::ScriptedCluster;
@@ -19,12 +22,19 @@ pub struct Lines {
 }
 
 impl Lines {
-    pub fn new(start: fn(App) -> PlainMonitor) -> Self {
+    pub fn new(front_end: FrontEnd) -> Self {
+        Self::prepared(front_end, |_monitor| ())
+    }
+
+    fn prepared(front_end: FrontEnd, prepare: impl FnOnce(&mut Monitor)) -> Self {
         let cluster = ScriptedCluster::new(5);
         let mut settings = MonitorSettings::new(Theme::Dark, key_bindings());
         settings.own_lessons.push(("five".to_owned(), Lesson::parse(FIVE).unwrap()));
-        let monitor = start(App::new(cluster.view().config.clone(), settings));
-        Self { monitor, cluster, waited: Duration::ZERO }
+        settings.front_end = front_end;
+        settings.rerun = |_run| Ok("done".to_owned());
+        let mut monitor = Monitor::new(RunKind::default(), cluster.view().config.clone(), settings);
+        prepare(&mut monitor);
+        Self { monitor: PlainMonitor::new(monitor), cluster, waited: Duration::ZERO }
     }
 
     /// Enters lines that semicolons separate, and returns what is printed.
@@ -44,11 +54,14 @@ impl Lines {
         self.monitor.take_complaints()
     }
 
-    pub fn finish(self) -> App {
+    pub fn finish(self) -> Monitor {
         self.monitor.finish().0
     }
 
     fn perform_effects(&mut self) {
+        while self.monitor.has_job() {
+            self.monitor.continue_job();
+        }
         while let effects @ [_, ..] = &self.monitor.take_effects()[..] {
             for effect in effects {
                 match effect {
@@ -59,15 +72,10 @@ impl Lines {
                     UiEffect::HandIn => {
                         self.monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()));
                     }
-                    UiEffect::Export(_) | UiEffect::RunLive => {
-                        self.monitor.tell(Ok("done".to_owned()))
-                    }
+                    UiEffect::Write(..) => self.monitor.tell(Ok("done".to_owned())),
                     _ => {}
                 }
             }
-        }
-        while self.monitor.is_searching() {
-            self.monitor.continue_search();
         }
     }
 
@@ -88,7 +96,7 @@ impl Lines {
 
 /// Returns a pipe to a cluster whose messages need time.
 fn pipe() -> Lines {
-    let mut user = Lines::new(PlainMonitor::for_pipe);
+    let mut user = Lines::new(FrontEnd::Pipe);
     user.cluster.settles = false;
     user
 }
@@ -144,7 +152,7 @@ fn a_repair_brings_the_answer_within_its_turn() {
 
 #[test]
 fn a_person_types_on_in_slow_motion_and_the_end_waits_for_a_late_report() {
-    let mut user = Lines::new(PlainMonitor::new);
+    let mut user = Lines::new(FrontEnd::Plain);
     user.cluster.settles = false;
     assert!(!user.enter("slow; put x 1").contains("= ok"));
     user.monitor.enter(None);
@@ -155,7 +163,7 @@ fn a_person_types_on_in_slow_motion_and_the_end_waits_for_a_late_report() {
 #[test]
 fn an_answer_names_its_command_although_its_step_is_late_or_skipped() {
     for (line, has_steps) in [("put x 1", true), ("batch 'put x 1'", true), ("put x 1", false)] {
-        let Lines { mut monitor, mut cluster, .. } = Lines::new(PlainMonitor::for_pipe);
+        let Lines { mut monitor, mut cluster, .. } = Lines::new(FrontEnd::Pipe);
         monitor.enter(Some(line));
         let mut reports = cluster.serve(&requests(&mut monitor)[0]);
         reports.retain(|report| has_steps || !matches!(report, Report::Event(_)));
@@ -246,9 +254,8 @@ fn metrics_has_the_time_to_the_answer_of_each_site() {
 
 #[test]
 fn the_columns_of_metrics_have_room_for_the_largest_counter() {
-    let mut user = Lines::new(|mut app| {
-        app.context.view_mut().replicas[0].counters.proposals = 100_000;
-        PlainMonitor::new(app)
+    let mut user = Lines::prepared(FrontEnd::Plain, |monitor| {
+        monitor.context_mut().view_mut().replicas[0].counters.proposals = 100_000;
     });
     assert!(user.enter("metrics").contains(" 100000  100000 "));
 }
@@ -289,7 +296,7 @@ fn long_a_branch_names_an_answer_long_after_its_proposal() {
     for (repair, expected) in
         [("heal; run; sleep 2s", "put x 1 = ok"), ("crash R0", "outcome unknown")]
     {
-        let mut user = Lines::new(PlainMonitor::new);
+        let mut user = Lines::new(FrontEnd::Plain);
         assert!(user.enter(before).contains("Step 2100:"));
         let said = user.enter(repair);
         assert!(said.contains(expected) && !said.contains("script#"), "{said}");

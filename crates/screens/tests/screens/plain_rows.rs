@@ -1,6 +1,6 @@
 //! Every row of the command table, without a screen.
 
-use epaxos_screens::PlainMonitor;
+use epaxos_screens::FrontEnd;
 
 use crate::plain::Lines;
 use crate::shell::{example, names};
@@ -26,10 +26,8 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     ("", "slow", "put x 1; metrics", "ms"),
     ("", "pause", "", "Paused."),
     (PAUSED, "run", "", "put x 1 = ok"),
-    (PAUSED, "pause-or-run", "", "Running."),
     (PAUSED, "step", "", "Step 1: R1 pre-accepts R0.0"),
     (PAUSED, "round", "", "Step 2: R2 pre-accepts R0.0"),
-    (PAUSED, "step-all", "", "put x 1 = ok"),
     (PAUSED, "preview R0-1", "", "R2 pre-accepts R0.0"),
     (PAUSED, "deliver R0-1", "", "Step 1: R2 pre-accepts R0.0"),
     (PAUSED, "deliver all", "", "put x 1 = ok"),
@@ -55,7 +53,6 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     ("crash R3", "restart R3", "", "R3 restarts"),
     ("", "partition R0", "put x 1", "to R2, is"),
     ("cut R0 R1", "heal", "put x 1", "R1 pre-accepts"),
-    ("cut R0 R1", "heal-all", "put x 1", "R1 pre-accepts"),
     ("", "cut R0 R1", "put x 1", "to R1, is"),
     ("cut R0 R1", "uncut R0 R1", "put x 1", "R1 pre-accepts"),
     ("", "loss 100", "put x 1", "to R1, is"),
@@ -68,7 +65,6 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     ("wipe R3", "replace R3", "", "epoch 1"),
     ("", "topology", "", "topology"),
     (WRITTEN, "back", "logs", "Log of R4: 0 instances"),
-    (WRITTEN, "step-back", "logs", "Log of R4: 0 instances"),
     ("put x 1; back", "now", "", "this is the live cluster"),
     (WRITTEN, "start", "", "before the first step"),
     (WRITTEN, "goto #1", "", "R1 pre-accepts R0.0"),
@@ -102,13 +98,12 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     (WON, "hand in", "", "four-deliveries, 4 moves:\nepaxos:"),
     ("", "lesson 1", "", "The fast path"),
     ("", "lessons", "", "learn 1: The fast path"),
-    ("learn five; next", "next-part", "", "Score: 0 of 1."),
-    ("learn five; a", "previous-part", "", "The end."),
-    ("learn five", "answer-a", "", "Right. Any."),
-    ("learn five", "answer-b", "", "Wrong. Any."),
-    ("learn five", "answer-c", "", "Wrong. Any."),
-    ("learn five", "answer-d", "", "Wrong. Any."),
-    ("learn five", "answer-e", "", "Wrong. Any."),
+    ("learn five; next", "next", "", "Score: 0 of 1."),
+    ("learn five", "a", "", "Right. Any."),
+    ("learn five", "b", "", "Wrong. Any."),
+    ("learn five", "c", "", "Wrong. Any."),
+    ("learn five", "d", "", "Wrong. Any."),
+    ("learn five", "e", "", "Wrong. Any."),
     (WRITTEN, "screen trace", "", "#4 R0 reply script#1: ok"),
     (WRITTEN, "overview", "", "executed\n\nDependency graph"),
     (WRITTEN, "logs", "", "Log of R4: 1 instance"),
@@ -117,8 +112,6 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     (WRITTEN, "dependencies", "", "R0.0 put x 1: executed, seq=1 deps={}"),
     (WRITTEN, "metrics", "", "Commit                  4    4    0"),
     (WRITTEN, "messages", "", "Commit                  4    4    0"),
-    (WRITTEN, "show-graph", "", "R0.0 put x 1: executed, seq=1 deps={}"),
-    (WRITTEN, "show-metrics", "", "Commit                  4    4    0"),
     (WRITTEN, "token", "", "epaxos:"),
     ("", "help", "", "logs, graph and trace"),
     (PAUSED, "quit", "", "no answer to put x 1"),
@@ -126,7 +119,7 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
 ];
 
 fn output(before: &str, lines: &str) -> String {
-    let mut user = Lines::new(PlainMonitor::new);
+    let mut user = Lines::new(FrontEnd::Plain);
     user.enter(before);
     user.enter(lines)
 }
@@ -148,7 +141,7 @@ fn long_every_row_prints_its_result() {
 
 #[test]
 fn every_other_row_prints_a_result_or_says_that_it_needs_the_screen() {
-    let mut user = Lines::new(PlainMonitor::new);
+    let mut user = Lines::new(FrontEnd::Plain);
     let offered = user.enter("help all");
     for name in names() {
         let is_of_row = |line: &str| {
@@ -167,7 +160,9 @@ fn every_other_row_prints_a_result_or_says_that_it_needs_the_screen() {
             assert!(!said.is_empty() && !said.contains("Error: "), "{name}: {said}");
         } else {
             let said = user.enter(&line);
-            assert!(said.starts_with("Error: this command needs the screen"), "{name}: {said}");
+            let reason =
+                if name == "share" { "only the web page" } else { "this command needs the screen" };
+            assert!(said.starts_with(&format!("Error: {reason}")), "{name}: {said}");
         }
     }
     assert!(output(PAUSED, "drop").contains("drop needs the message; for example: drop R0-1"));

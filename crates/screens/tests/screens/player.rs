@@ -4,8 +4,10 @@ use crate::scripted_cluster::ScriptedCluster;
 use epaxos_core::observe::replay_step::ReplayStep;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_screens::FrontEnd;
+use epaxos_screens::RunKind;
+use epaxos_screens::action::Action;
+use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::Mode;
-use epaxos_screens::command::UiCommand;
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::render::offers;
 use epaxos_screens::screens::key_bindings;
@@ -34,20 +36,19 @@ fn in_mode(mode: usize, size: (u16, u16)) -> Viewer {
     let mut viewer = Viewer::new(5, size, MODES[mode]);
     viewer.watch(2);
     if mode == 2 {
-        let cx = &mut viewer.user.app.context;
-        cx.open_recording(cx.timeline.run_tree.clone());
+        viewer.user.open_recording();
         viewer.end_cluster();
     }
     viewer
 }
 
 fn history(viewer: &Viewer) -> Vec<Vec<ReplayStep>> {
-    let tree = &viewer.user.app.context.timeline.run_tree;
+    let tree = &viewer.user.app.context().timeline.run_tree;
     tree.iter().map(|(id, _)| tree.steps(id, 0).cloned().collect()).collect()
 }
 
 fn position(viewer: &Viewer) -> (BranchId, u64) {
-    viewer.user.app.context.timeline.position()
+    viewer.user.app.context().timeline.position()
 }
 
 fn is_player(row: &str) -> bool {
@@ -80,12 +81,12 @@ fn long_no_control_moves_or_changes_history() {
         let mut looked = 0;
         for round in 0..40 {
             let before = history(&viewer);
-            let cx = &viewer.user.app.context;
+            let cx = viewer.user.app.context();
             let is_looking = cx.has_next_step();
             // From a lesson, "now" leads to another run.
-            let controls = if cx.settings.has_lessons { 5 } else { 6 };
+            let controls = if cx.kind == RunKind::Course { 5 } else { 6 };
             let control = if round % 8 < 2 { 0 } else { random.usize(..controls) };
-            let may_type = !cx.is_in_demo() && is_looking && viewer.user.app.mode == Mode::Prompt;
+            let may_type = !cx.is_in_demo() && is_looking && viewer.user.app.mode() == Mode::Prompt;
             match random.u8(..3) {
                 0 => viewer.press([",", "Space", ".", "<", ">", "$"][control]),
                 1 if may_type && control == 1 => {
@@ -103,7 +104,7 @@ fn long_no_control_moves_or_changes_history() {
             looked += u32::from(is_looking);
         }
         assert!(looked > 3, "mode {mode}, seed {seed}\n{}", viewer.user.text());
-        assert_eq!(viewer.user.app.context.is_in_demo(), mode == 7);
+        assert_eq!(viewer.user.app.context().is_in_demo(), mode == 7);
     }
 }
 
@@ -134,7 +135,7 @@ fn a_recording_plays_to_its_end_and_stops() {
     viewer.press("Space");
     viewer.enter("run");
     viewer.watch_for("this is the end of the recording", 0);
-    assert!(viewer.user.app.context.timeline.is_at_end() && history(&viewer) == before);
+    assert!(viewer.user.app.context().timeline.is_at_end() && history(&viewer) == before);
 }
 
 #[test]
@@ -158,7 +159,7 @@ fn a_branch_recovers_from_the_crash_of_its_leader() {
     assert!(!viewer.user.text().contains("committed it"), "messages take their time");
     viewer.watch_for("4 replicas executed it.", 4);
     // The steps of the branch replay as any others.
-    let cx = &viewer.user.app.context;
+    let cx = viewer.user.app.context();
     let replayed = cx.timeline.run_tree.expected(paused.0).unwrap();
     assert!(
         replayed.iter().map(|expected| &expected.step).eq(cx
@@ -195,7 +196,7 @@ fn a_branch_stands_still_after_a_pause_or_a_chosen_delivery() {
 #[test]
 fn a_branch_of_a_script_waits_for_sleep() {
     let mut viewer = Viewer::new(5, LARGE, &["put x 1", "goto #1"]);
-    viewer.user.app.context.settings.front_end = FrontEnd::Film;
+    viewer.user.cx().settings.front_end = FrontEnd::Film;
     viewer.enter("crash R0");
     viewer.watch(10);
     assert_eq!(viewer.user.view().recovered, 0);
@@ -244,13 +245,13 @@ fn at_most_eight_hints_stand_beside_the_player() {
     for seed in 0..scaled(200) {
         let (mut user, way) = somewhere(seed);
         user.resize(200, 60);
-        let layout = user.app.screens.layout(&user.app.context);
+        let layout = user.app.layout();
         let mut hints = offers(&user.app);
         hints.retain(|offer| [layout.prompt.y, layout.hints.y].contains(&offer.area.y));
         // This is the text of the empty prompt.
         hints.retain(|offer| {
             let is_in_text = offer.area.y == layout.prompt.y && offer.area.x < 50;
-            !is_in_text && offer.command() != Some(UiCommand::OpenPrompt)
+            !is_in_text && !offer.is(Action::Screen(ScreenAction::OpenPrompt))
         });
         assert!(hints.len() <= 8, "{way}\n{}", user.text());
     }
@@ -261,8 +262,8 @@ fn play_stops_at_the_page_of_a_lesson() {
     let mut viewer =
         Viewer::new(5, LARGE, &["learn 3", "next", "next", "next", "next", "back", "back"]);
     let page = position(&viewer);
-    assert!(viewer.user.app.context.has_next_step());
-    for line in ["screen overview", "step-back"] {
+    assert!(viewer.user.app.context().has_next_step());
+    for line in ["screen overview", "back"] {
         viewer.enter(line);
         click(&mut viewer, 1);
         viewer.watch(3);
@@ -273,9 +274,9 @@ fn play_stops_at_the_page_of_a_lesson() {
 #[test]
 fn space_plays_right_after_the_key_that_goes_back() {
     let mut user = person(ScriptedCluster::conflict());
-    user.app.mode = Mode::Normal;
+    user.app.set_mode(Mode::Normal);
     user.press("p p Space");
-    assert!(user.app.context.playback.on, "{}", user.text());
+    assert!(user.app.context().playback.on, "{}", user.text());
 }
 
 #[test]

@@ -21,7 +21,7 @@ const HELD: &str = "view held";
 const VIEWS: [PaneId; 4] = [PaneId::Logs, PaneId::Graph, PaneId::Trace, PaneId::Counters];
 
 fn area(viewer: &Viewer, pane: PaneId) -> Rect {
-    viewer.user.app.screens.layout(&viewer.user.app.context).pane(pane).expect("it is visible")
+    viewer.user.app.layout().pane(pane).expect("it is visible")
 }
 
 fn names(text: &str, id: InstanceId) -> bool {
@@ -30,7 +30,7 @@ fn names(text: &str, id: InstanceId) -> bool {
 }
 
 fn subject(viewer: &Viewer) -> Option<InstanceId> {
-    viewer.user.app.context.selection.instance
+    viewer.user.app.context().selection.instance
 }
 
 fn newest_proposal(viewer: &Viewer) -> Option<InstanceId> {
@@ -54,7 +54,7 @@ impl Session {
         self.script.push(line.to_owned());
         self.viewer.enter(line);
         // The cluster may refuse a line, which then stays at the prompt.
-        if !self.viewer.user.app.prompt.text().is_empty() {
+        if !self.viewer.user.app.prompt().text().is_empty() {
             self.viewer.press("C-c");
         }
     }
@@ -139,7 +139,7 @@ impl Session {
 
     fn check(&mut self) {
         let buffer = self.viewer.user.buffer();
-        self.met[1] += u32::from(self.viewer.user.app.context.timeline.replay.is_some());
+        self.met[1] += u32::from(self.viewer.user.app.context().timeline.replay.is_some());
         for pane in VIEWS {
             let area = area(&self.viewer, pane);
             let rows = picture::rows(&buffer, area);
@@ -214,7 +214,7 @@ impl Session {
 
     /// A finished story that has a successor stays no longer than its reading takes.
     fn check_dwelling(&mut self, passed: Duration) {
-        let cx = &self.viewer.user.app.context;
+        let cx = self.viewer.user.app.context();
         let id = subject(&self.viewer);
         let is_finished = id.is_some_and(|id| {
             cx.view().best_known(id).is_some_and(|known| known.phase == Phase::Executed)
@@ -317,7 +317,7 @@ fn now_and_each_action_release_a_clicked_trace_but_a_pause_does_not() {
         assert_eq!(viewer.user.panes().trace.list.follow, !stays, "{line}");
         assert!(!viewer.user.text().contains("no effect"), "{}", viewer.user.text());
     }
-    Viewer::new(5, SMALL, &["now"]).watch_for("this is the present already", 0);
+    Viewer::new(5, SMALL, &["now"]).watch_for("this is the live cluster", 0);
 }
 
 #[test]
@@ -343,7 +343,7 @@ fn each_form_of_the_graph_has_a_way_back_in_the_past() {
         let mut user = User::conflict(LARGE);
         user.press("p 3");
         user.focus(PaneId::Graph);
-        user.app.context.selection.select("R0.0".parse().unwrap());
+        user.cx().selection.select("R0.0".parse().unwrap());
         user.press(keys);
         let text = user.text();
         assert!(text.contains(title), "{text}");

@@ -1,15 +1,16 @@
 //! The habits of a shell: editing, output that leaves the keys to the prompt, and answers that stay.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::context::ShownCluster;
 use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::{ScreenEvent, UiEffect};
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::shell::{go, person, refusal, type_line};
-use crate::user::{User, key};
+use crate::user::User;
 
 fn after(way: &str) -> User {
     let mut user = person(ScriptedCluster::new(5));
@@ -23,7 +24,7 @@ fn assert_shows(user: &User, text: &str) {
 }
 
 fn answers(user: &User) -> Vec<usize> {
-    user.panes().lesson.shown_lesson().unwrap().answers.values().copied().collect()
+    user.app.context().lesson().unwrap().answers.values().copied().collect()
 }
 
 #[test]
@@ -32,10 +33,10 @@ fn a_line_arrives_after_any_output_at_any_speed() {
         for gap in [0, 700, 10_000] {
             for (line, answer) in [("put y 2", "put y 2 = ok"), ("get x", "get x = 1")] {
                 let mut user = after(&format!("put x 1; {output}"));
-                assert!(user.app.overlay.is_some());
+                assert!(user.app.window().is_some());
                 type_line(&mut user, gap, line);
                 assert_shows(&user, answer);
-                assert!(user.app.overlay.is_none() && user.effects.is_empty(), "{output}");
+                assert!(user.app.window().is_none() && user.effects.is_empty(), "{output}");
             }
         }
     }
@@ -45,7 +46,7 @@ fn a_line_arrives_after_any_output_at_any_speed() {
 fn output_scrolls_and_is_copied_while_the_prompt_has_the_focus() {
     let mut user = after("help all");
     user.press("Up");
-    assert_eq!(user.app.prompt.text(), "help all");
+    assert_eq!(user.app.prompt().text(), "help all");
     assert_shows(&user, " 1-17 of ");
     user.press("PgDn");
     assert_shows(&user, " 18-34 of ");
@@ -53,7 +54,7 @@ fn output_scrolls_and_is_copied_while_the_prompt_has_the_focus() {
     go(&mut user, "copy");
     assert!(matches!(&user.effects[..], [UiEffect::Copy(text)] if text.starts_with("help NAME")));
     user.press("3");
-    assert!(user.app.overlay.is_none() && user.shown() == Screen::Graph);
+    assert!(user.app.window().is_none() && user.shown() == Screen::Graph);
 }
 
 #[test]
@@ -66,7 +67,7 @@ fn a_window_above_the_prompt_takes_no_letter_of_a_line() {
                     user.type_in(&letter.to_string());
                     user.wait(gap);
                 }
-                assert_eq!(user.app.prompt.text(), line, "{window}, every {gap} ms");
+                assert_eq!(user.app.prompt().text(), line, "{window}, every {gap} ms");
             }
         }
     }
@@ -94,7 +95,7 @@ fn long_a_command_typed_into_a_lesson_answers_nothing() {
             user.press("Enter");
         }
         type_line(&mut user, gap, "learn four-deliveries");
-        assert_eq!(user.app.shown_challenge(), Some("four-deliveries"));
+        assert_eq!(user.app.monitor().shown_challenge(), Some("four-deliveries"));
     }
 }
 
@@ -103,7 +104,7 @@ fn the_letters_of_a_lesson_remain_keys() {
     let mut user = after("learn 2");
     user.type_in("ancn");
     user.wait(2_000);
-    assert_eq!((answers(&user), user.app.mode), (vec![0, 2], Mode::Normal));
+    assert_eq!((answers(&user), user.app.mode()), (vec![0, 2], Mode::Normal));
     assert_shows(&user, "step 3 of");
 }
 
@@ -119,7 +120,7 @@ fn the_words_of_a_challenge_leave_the_focus_at_the_prompt() {
     ] {
         type_line(&mut user, 100, line);
         assert_shows(&user, shown);
-        assert_eq!(user.app.mode, Mode::Prompt, "{line}");
+        assert_eq!(user.app.mode(), Mode::Prompt, "{line}");
     }
     assert_shows(&after("undo"), "undo works only in a challenge");
 }
@@ -150,10 +151,10 @@ fn the_list_of_lessons_leads_back_to_the_work_of_the_user() {
 #[test]
 fn the_first_letter_after_a_separate_demo_begins_a_line() {
     let mut user = after("learn 2");
-    let passed = user.app.return_from_demo(ScreenEvent::Key(key("c"))).unwrap();
-    user.send(passed);
+    user.app.call(|monitor| monitor.open_demo(ClusterConfig::new(5)));
+    user.press("c");
     user.wait(2_000);
-    assert_eq!((user.app.prompt.text(), answers(&user)), ("c", vec![]));
+    assert_eq!((user.app.prompt().text(), answers(&user)), ("c", vec![]));
 }
 
 #[test]
@@ -164,7 +165,7 @@ fn the_palette_runs_a_whole_line_and_searches_a_description() {
     assert_shows(&user, "get branch = 1");
     user.press("?");
     type_line(&mut user, 0, "delete branch");
-    assert_eq!((user.app.prompt.text(), user.view().total().proposals), ("delete-branch ", 2));
+    assert_eq!((user.app.prompt().text(), user.view().total().proposals), ("delete-branch ", 2));
 }
 
 #[test]
@@ -191,8 +192,8 @@ fn the_keys_of_readline_edit_the_line() {
         user.type_in("put a-b red");
         user.press(keys);
         user.wait(2_000);
-        user.app.prompt.insert("|");
-        assert_eq!((user.app.prompt.text(), user.app.mode), (edited, Mode::Prompt), "{keys}");
+        user.send(ScreenEvent::Paste("|".to_owned()));
+        assert_eq!((user.app.prompt().text(), user.app.mode()), (edited, Mode::Prompt), "{keys}");
         assert_eq!(user.effects, [], "{keys}");
     }
 }
@@ -204,7 +205,7 @@ fn shift_changes_no_editing_key() {
     for code in [KeyCode::Backspace, KeyCode::Left, KeyCode::Delete] {
         user.send(ScreenEvent::Key(KeyEvent::new(code, KeyModifiers::SHIFT)));
     }
-    assert_eq!(user.app.prompt.text(), "put");
+    assert_eq!(user.app.prompt().text(), "put");
 }
 
 #[test]
@@ -226,10 +227,10 @@ fn answers_stay() {
     go(&mut user, "status");
     assert_shows(&user, "earlier: get y = 2; get x = 1; put y 2 = ok");
     go(&mut user, &format!("batch{}", " 'get x'".repeat(30)));
-    let Some(Overlay::Output(output)) = &user.app.overlay else { panic!("{}", user.text()) };
+    let Some(Overlay::Output(output)) = &user.app.window() else { panic!("{}", user.text()) };
     assert_eq!(output.lines, ["get x = 1"; 30]);
     go(&mut user, "burst 20");
-    assert!(user.app.overlay.is_none());
+    assert!(user.app.window().is_none());
     assert_shows(&user, "17 earlier answers; put ");
 }
 
@@ -237,7 +238,7 @@ fn answers_stay() {
 fn settle_does_not_repeat_an_answer() {
     let mut user = after("");
     user.send(ScreenEvent::Paste("put x 1\nsettle".to_owned()));
-    assert_eq!(user.app.context.feedback.message.unwrap().0, "put x 1 = ok");
+    assert_eq!(user.app.context().feedback.message.as_ref().unwrap().0, "put x 1 = ok");
 }
 
 #[test]
@@ -289,7 +290,7 @@ fn the_ways_back_can_be_typed_as_the_screen_names_them() {
     let mut user = after("put x 1; back; learn; back to live");
     assert_shows(&user, "for the present");
     go(&mut user, "now");
-    assert!(user.app.context.timeline.replay.is_none());
+    assert!(user.app.context().timeline.replay.is_none());
 }
 
 #[test]
@@ -303,19 +304,17 @@ fn an_answer_names_no_keys_while_a_line_has_them() {
 #[test]
 fn the_help_of_a_read_only_monitor_has_no_changes() {
     let mut user = after("");
-    user.app.context.settings.cluster = ShownCluster::ReadOnly;
+    user.cx().kind = RunKind::ReadOnly;
     go(&mut user, "help");
     let help = user.app.text_to_copy().unwrap();
     assert!(help.starts_with("why R0.0") && !help.contains("reset"), "{help}");
 }
 
 #[test]
-fn the_name_of_a_harmful_key_asks_if_it_began_in_the_panes() {
-    for (cluster, line) in
-        [(ShownCluster::Own, "crash-or-restart"), (ShownCluster::Attached, "cut-both-ways")]
-    {
+fn a_harmful_command_asks_if_it_began_in_the_panes() {
+    for (cluster, line) in [(RunKind::default(), "crash R0"), (RunKind::Attached, "cut R0 R1")] {
         let mut user = after("");
-        user.app.context.settings.cluster = cluster;
+        user.cx().kind = cluster;
         let is_healthy =
             |user: &User| user.view().replicas[0].up && user.view().conditions.cuts.is_empty();
         user.press("Esc");
@@ -323,7 +322,7 @@ fn the_name_of_a_harmful_key_asks_if_it_began_in_the_panes() {
         assert_shows(&user, "Enter runs it");
         assert!(is_healthy(&user), "{line}");
         user.press("Enter");
-        if cluster == ShownCluster::Attached {
+        if cluster == RunKind::Attached {
             assert_shows(&user, "affects all clients of this cluster");
             type_line(&mut user, 100, line);
         }

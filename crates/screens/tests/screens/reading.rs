@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use crate::shell::{go, person};
+use epaxos_screens::Hosting;
+use epaxos_screens::RunKind;
 use epaxos_screens::area::inner;
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::overlay::Overlay;
@@ -26,12 +28,12 @@ fn typing_replaces_a_rejected_command() {
             user.press(leave);
         }
         user.type_in("put x 1");
-        assert_eq!(user.app.prompt.text(), "put x 1", "after {leave:?}");
+        assert_eq!(user.app.prompt().text(), "put x 1", "after {leave:?}");
         user.press("Enter");
         assert!(user.text().contains("put x 1 = ok"), "{}", user.text());
         // The history keeps the rejected command.
         user.press("Up Up");
-        assert_eq!(user.app.prompt.text(), "putt x 1");
+        assert_eq!(user.app.prompt().text(), "putt x 1");
     }
 }
 
@@ -42,10 +44,10 @@ fn typing_extends_or_replaces_a_draft_and_replaces_a_filter() {
     user.type_in("put x");
     user.press("Esc :");
     user.type_in(" 5");
-    assert_eq!(user.app.prompt.text(), "put x 5");
+    assert_eq!(user.app.prompt().text(), "put x 5");
     user.press("Esc :");
     user.type_in("get y");
-    assert_eq!(user.app.prompt.text(), "get y");
+    assert_eq!(user.app.prompt().text(), "get y");
     user.press("Esc 2 /");
     user.type_in("key:x");
     user.press("Enter /");
@@ -68,7 +70,7 @@ fn the_grid_shows_only_instances_that_match_its_filter() {
         let executed = |user: &User| user.text().matches("XXXXX").count();
         assert_eq!(executed(&user), 2, "{}", user.text());
         assert!(user.text().contains("/ key:x"));
-        let selected = |user: &User| user.app.context.selection.instance.map(|id| id.to_string());
+        let selected = |user: &User| user.app.context().selection.instance.map(|id| id.to_string());
         user.press("k k k k");
         assert_eq!(selected(&user).as_deref(), Some("R0.0"));
         user.press("Right");
@@ -149,7 +151,7 @@ fn the_output_of_a_command_can_be_read_completely() {
             user.press(":");
             user.type_in(command);
             user.press("Enter");
-            let Some(Overlay::Output(output)) = user.app.overlay.clone() else {
+            let Some(Overlay::Output(output)) = user.app.window().cloned() else {
                 panic!("{command}")
             };
             let (_, top) = user.find(&format!("┌ {command} ")).unwrap();
@@ -184,8 +186,8 @@ fn the_preview_is_shown_completely() {
         }
         // With the second reply, the leader starts the Accept phase.
         user.press("n");
-        let next = user.app.context.selection.input.expect("a message is selected");
-        let line = user.app.context.requests().preview.of(next).expect("a preview")[0].clone();
+        let next = user.app.context().selection.input.expect("a message is selected");
+        let line = user.app.context().requests().preview.of(next).expect("a preview")[0].clone();
         let expected = words(&format!("if {next} is delivered: {line}"));
         assert!(expected.len() > 80, "{expected}");
         assert!(words(&user.text()).contains(&expected), "{expected}\n{}", user.text());
@@ -196,7 +198,7 @@ fn the_preview_is_shown_completely() {
 fn the_header_warns_that_strangers_can_connect() {
     for insecure in [false, true] {
         let mut user = User::new((120, 40));
-        user.app.context.settings.insecure = insecure;
+        user.cx().kind = RunKind::Own(Hosting { insecure, ..Hosting::default() });
         let text = user.text();
         let header = text.lines().next().expect("a header");
         assert_eq!(header.contains("INSECURE"), insecure, "{header}");

@@ -17,6 +17,8 @@ use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::replica::StoredState;
 use epaxos_protocol::time::Time;
+use epaxos_screens::action::Action;
+use epaxos_screens::effect::UiEffect;
 use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::header::header;
@@ -35,7 +37,7 @@ fn meanwhile(user: &mut User, lines: &[&str]) {
 }
 
 fn message(user: &User) -> &str {
-    user.app.context.feedback.message.as_ref().map_or("", |(text, _)| text)
+    user.app.context().feedback.message.as_ref().map_or("", |(text, _)| text)
 }
 
 #[test]
@@ -130,6 +132,15 @@ fn a_failed_proposal_suggests_a_replica_until_its_receiver_is_back() {
     assert_eq!(message(&user), "R1 is up again");
 }
 
+/// Sends a command that the cluster never gets, and answers it with an error.
+fn fail(user: &mut User, line: &str, error: &str) {
+    let command = ScriptCommand::parse(line).expect("valid").expect("a command");
+    let effects = user.app.update(ScreenEvent::Execute(Action::Cluster(command)));
+    let Some(UiEffect::Request(request)) = effects.first() else { panic!("{effects:?}") };
+    let output = Report::CommandOutput { request: request.id, result: Err(error.to_owned()) };
+    user.send(ScreenEvent::Reports(vec![output]));
+}
+
 #[test]
 fn an_error_ends_with_the_outage_of_its_replica_in_any_wording() {
     for (line, error, afterwards) in [
@@ -140,14 +151,9 @@ fn an_error_ends_with_the_outage_of_its_replica_in_any_wording() {
         ("wake R2", "R1 is not the cause", "R1 is not the cause"),
     ] {
         let mut user = User::with(ScriptedCluster::after(&["crash R1"]), LARGE);
-        let cx = &mut user.app.context;
-        cx.submit(ScriptCommand::parse(line).expect("valid").expect("a command"));
-        let result = Err(error.to_owned());
-        cx.on_reports(vec![Report::CommandOutput { request: 0, result }]);
+        fail(&mut user, line, error);
         assert_eq!(message(&user), error);
-        // `meanwhile` would also execute the request, which has its answer.
-        user.cluster.run(&["restart R1"]);
-        user.app.context.on_reports(user.cluster.take_reports());
+        user.meanwhile(&["restart R1"]);
         assert_eq!(message(&user), afterwards, "{line}");
     }
 }
@@ -159,12 +165,9 @@ fn a_refused_connection_may_precede_the_end_of_the_session() {
         vec![Report::Event(event)]
     };
     let mut user = User::new(LARGE);
-    let cx = &mut user.app.context;
-    cx.submit(ScriptCommand::parse("put x 1").expect("valid").expect("a command"));
-    let result = Err("Connection refused".to_owned());
-    cx.on_reports(vec![Report::CommandOutput { request: 0, result }]);
-    cx.on_reports(reachability(Some("R0 has stopped")));
+    fail(&mut user, "put x 1", "Connection refused");
+    user.send(ScreenEvent::Reports(reachability(Some("R0 has stopped"))));
     assert_eq!(message(&user), "R0 is unreachable: Connection refused; try @R1, which is up");
-    user.app.context.on_reports(reachability(None));
+    user.send(ScreenEvent::Reports(reachability(None)));
     assert_eq!(message(&user), "R0 is up again");
 }

@@ -46,11 +46,8 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("find path=slow", ""),
     ("cancel", "find path=slow"),
     ("crash R3", ""),
-    ("crash-or-restart", "release; run"),
     ("restart R3", "crash R3"),
     ("partition R0", ""),
-    ("heal-all", "cut R0 R1"),
-    ("heal-link", "cut R0 R1; faults"),
     ("cut R0 R1", ""),
     ("uncut R0 R1", "cut R0 R1"),
     ("loss 10", ""),
@@ -78,22 +75,16 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("real rule", "learn stale-read; hint; hint; hint; solution; deliver all"),
     ("next challenge", "learn four-deliveries; deliver to=R1; deliver to=R2; deliver to=R0"),
     ("hand in", "learn four-deliveries; step 2; deliver to=R0"),
-    ("next-part", "learn 1"),
-    ("previous-part", "learn 1; next"),
-    ("answer-a", "learn five"),
-    ("answer-b", "learn five"),
-    ("answer-c", "learn five"),
-    ("answer-d", "learn five"),
-    ("answer-e", "learn five"),
+    ("a", "learn five"),
+    ("b", "learn five"),
+    ("c", "learn five"),
+    ("d", "learn five"),
+    ("e", "learn five"),
     ("screen graph", ""),
-    ("cluster", "present"),
     ("sites", "topology revisited-5"),
     ("to scale", "topology revisited-5"),
     ("filter Commit", ""),
     ("theme light", ""),
-    ("show-lanes", "space-time; hide-lane"),
-    ("walk-forward", "release; run; graph; walk"),
-    ("walk-back", "release; run; graph; walk; walk-forward"),
     ("save! screen.txt", ""),
     ("export! dot graph.dot", ""),
 ];
@@ -127,7 +118,7 @@ pub fn example_in_help(name: &str) -> Option<String> {
 /// Returns a person at the prompt, whose keys take time.
 pub fn person(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, SMALL);
-    let settings = &mut user.app.context.settings;
+    let settings = &mut user.cx().settings;
     settings.front_end = FrontEnd::Terminal;
     settings.starts_clusters = true;
     user.wait(0);
@@ -159,20 +150,20 @@ fn paste(user: &mut User, line: &str) {
 
 /// Returns why the last line was refused.
 pub fn refusal(user: &User) -> Option<String> {
-    let failed = user.app.context.feedback.message.clone();
+    let failed = user.app.context().feedback.message.clone();
     let failed = failed.and_then(|(said, severity)| (severity == Severity::Bad).then_some(said));
-    user.app.prompt.error().map(|error| error.message.clone()).or(failed)
+    user.app.prompt().error().map(|error| error.message.clone()).or(failed)
 }
 
 /// Returns all that a line can change, except the focus of the prompt and the last message.
 fn outcome(mut user: User) -> String {
     let refusal = refusal(&user);
-    user.app.mode = Mode::Normal;
-    user.app.prompt.clear();
-    user.app.context.feedback.message = None;
+    user.app.set_mode(Mode::Normal);
+    user.clear_line();
+    user.cx().feedback.message = None;
     user.wait(60_000);
     user.send(ScreenEvent::Frame);
-    let cx = &user.app.context;
+    let cx = user.app.context();
     let live = user.cluster.view();
     format!(
         "{}\nrefusal: {refusal:?}\neffects: {:?}\nlive: {} {:?}\nposition: {:?} of {}\nprogress: {:?}\nfocus: {:?}",
@@ -189,7 +180,7 @@ fn outcome(mut user: User) -> String {
 
 fn before_example(name: &str) -> User {
     let mut user = person(ScriptedCluster::held());
-    let settings = &mut user.app.context.settings;
+    let settings = &mut user.cx().settings;
     if name == "share" {
         settings.front_end = FrontEnd::Page;
     }
@@ -226,14 +217,17 @@ fn every_row_has_help_and_completion() {
     let known = KnownNames::of(user.view());
     for name in names() {
         go(&mut user, &format!("help {name}"));
-        let help = match (&user.app.overlay, &user.app.context.feedback.message) {
+        let help = match (&user.app.window(), &user.app.context().feedback.message) {
             (Some(Overlay::Output(output)), _) => &output.lines[0],
             (_, said) => &said.as_ref().expect(&name).0,
         };
         let (usage, about) = help.split_once(": ").expect(help);
         assert!(usage.starts_with(&name) && about.len() > 5, "{name}: {help}");
         let (start, words) = candidates(&name[..name.len() - 1], &known);
-        assert!(words.iter().any(|word| word.starts_with(&name[start..])), "{name}: {words:?}");
+        assert!(
+            name.len() == 1 || words.iter().any(|word| word.starts_with(&name[start..])),
+            "{name}: {words:?}"
+        );
     }
 }
 
@@ -265,7 +259,7 @@ pub fn somewhere(seed: u64) -> (User, String) {
     };
     go(&mut user, window);
     if !keys.is_empty() {
-        if user.app.mode == Mode::Prompt {
+        if user.app.mode() == Mode::Prompt {
             user.press("Esc");
         }
         user.press(keys);
@@ -286,24 +280,24 @@ fn long_a_typed_line_does_what_it_says_and_nothing_else() {
         let mut random = Rng::with_seed(!seed);
         let (mut typed, way) = somewhere(seed);
         let line = &example(random.choice(&names).unwrap()).0;
-        let is_at_prompt = typed.app.mode == Mode::Prompt;
+        let is_at_prompt = typed.app.mode() == Mode::Prompt;
         // The key for a step cannot wait for the next letter, and nothing takes back a new delivery.
-        let delivers = typed.focused() != PaneId::Lesson && !typed.app.context.has_next_step();
+        let delivers = typed.focused() != PaneId::Lesson && !typed.app.context().has_next_step();
         let steps = line.starts_with('n') && !is_at_prompt && delivers;
         let line = if steps { &format!(":{line}") } else { line };
         let gap = random.u64(..if is_at_prompt { 5_000 } else { 450 });
-        typed.app.context.feedback.message = None;
+        typed.cx().feedback.message = None;
         type_line(&mut typed, gap, line);
         if refusal(&typed).is_some_and(|reason| reason.contains("Enter runs it")) {
             typed.press("Enter");
         }
         let (mut pasted, _) = somewhere(seed);
-        pasted.app.mode = Mode::Prompt;
+        pasted.app.set_mode(Mode::Prompt);
         // The first typed letter ends the demo, and the charts mark that moment.
-        if pasted.app.context.is_in_demo() {
+        if pasted.app.context().is_in_demo() {
             pasted.send(ScreenEvent::Paste(String::new()));
         }
-        pasted.wait(gap * line.len() as u64);
+        line.chars().for_each(|_letter| pasted.wait(gap));
         paste(&mut pasted, line);
         let typed = outcome(typed);
         let pasted = outcome(pasted);

@@ -6,6 +6,7 @@ use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation;
 use epaxos_screens::area::SizeClass;
 use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::screen_event::ScreenEvent;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -52,17 +53,17 @@ fn is_whole(buffer: &Buffer, area: Rect, shared: &[u16]) -> bool {
 fn check(user: &mut User, width: u16, height: u16) {
     user.resize(width, height);
     // A window covers the frames. It must only be drawn without a panic.
-    if user.app.overlay.is_some() {
+    if user.app.window().is_some() {
         user.buffer();
     }
-    let window = user.app.overlay.take();
-    user.app.settle();
+    let window = user.app.set_window(None);
+    user.send(ScreenEvent::Frame);
     let buffer = user.buffer();
-    let layout = user.app.screens.layout(&user.app.context);
-    user.app.overlay = window;
-    user.app.settle();
+    let layout = user.app.layout();
+    user.app.set_window(window);
+    user.send(ScreenEvent::Frame);
     let app = &user.app;
-    let screen = app.screens.shown;
+    let screen = app.screens().shown;
     let lines = [layout.header, layout.tabs, layout.timeline, layout.message];
     let others = [layout.prompt, layout.hints];
     // Only the panes of the small overview share edges, each with the panes below it.
@@ -80,7 +81,7 @@ fn check(user: &mut User, width: u16, height: u16) {
     });
     let areas: Vec<Rect> = lines.into_iter().chain(others).chain(panes).collect();
     for (index, area) in areas.iter().enumerate().filter(|(_, area)| !area.is_empty()) {
-        let within = app.context.surface.area.intersection(*area) == *area;
+        let within = app.context().surface.area.intersection(*area) == *area;
         assert!(within, "{screen:?} at {width}x{height}: {area:?} exceeds the screen");
         let over = areas[..index].iter().find(|other| other.intersects(*area));
         assert!(over.is_none(), "{screen:?} at {width}x{height}: {area:?} overlaps {over:?}");

@@ -71,7 +71,7 @@ fn the_causal_cone_dims_only_concurrent_events() {
     let mut user = open(ScriptedCluster::held(), (120, 40));
     let label = |user: &User, text: &str| {
         let (x, y) = user.find(text).expect(text);
-        Some(user.buffer()[(x + 3, y)].fg) == user.app.context.theme().dim().fg
+        Some(user.buffer()[(x + 3, y)].fg) == user.app.context().theme().dim().fg
     };
     // The last event is the delivery of R1's reply to R4. It depends on R4's own proposal and is
     // concurrent with R0's proposal.
@@ -167,8 +167,8 @@ fn a_click_selects_an_event_and_a_filter_narrows_the_rows() {
     user.click(column + 20, row);
     assert_eq!(user.panes().space_time.rows.entry(user.view()).unwrap().id, 30);
     assert_eq!(user.shown(), Screen::SpaceTime);
-    let selected = user.app.context.selection.entry(user.view()).unwrap();
-    assert_eq!(user.app.context.selection.instance, instance_of(selected));
+    let selected = user.app.context().selection.entry(user.view()).unwrap();
+    assert_eq!(user.app.context().selection.instance, instance_of(selected));
     user.press("/");
     user.type_in("kind:Commit");
     user.press("Enter");
@@ -202,7 +202,7 @@ fn the_lane_of_the_selected_step_is_on_the_screen() {
     cluster.run(&["put x 1", "settle"]);
     let mut user = open(cluster, (80, 24));
     for _ in 0..16 {
-        let at = user.app.context.selection.entry(user.view()).unwrap().step.replica;
+        let at = user.app.context().selection.entry(user.view()).unwrap().step.replica;
         assert!(rows(&user)[3].contains(&at.to_string()), "{at}\n{}", user.text());
         user.press("k");
     }

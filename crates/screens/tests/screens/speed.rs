@@ -1,7 +1,9 @@
 //! The one speed on the screen, the clocks of the charts, and the pause of the demo.
 
 use epaxos_core::observe::series::Stage;
+use epaxos_screens::action::ScreenAction;
 use epaxos_screens::ids::PaneId;
+use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::dashboard::{Dashboard, assert_shows};
 use crate::stage::card;
@@ -48,7 +50,7 @@ fn the_charts_show_what_the_slow_path_costs() {
     assert!((40..80).contains(&answers) && series.last_second() >= 18, "{answers}");
     let [_, top] = Dashboard::of(&viewer.user).commands.ends().unwrap();
     assert!(top < 10.0, "{}", viewer.user.text());
-    viewer.enter("next-pane");
+    viewer.user.send(ScreenEvent::Execute(ScreenAction::FocusNext.into()));
     viewer.watch_for("times are on your clock; the replicas' clocks run 4× slower", 0);
     let rows = viewer.user.rows_of(PaneId::Metrics).unwrap();
     for (path, time) in [("  fast path", " 800."), ("  slow path", " 1.6s")] {
@@ -89,7 +91,7 @@ fn another_key_takes_over_the_paused_demo_as_it_is() {
     viewer.watch(1);
     let header = header(&viewer);
     assert!(header.contains("PAUSED") && header.contains("R2 DOWN"), "{header}");
-    assert!(!viewer.user.app.context.is_in_demo() && viewer.user.view().load.is_none());
+    assert!(!viewer.user.app.context().is_in_demo() && viewer.user.view().load.is_none());
 }
 
 #[test]

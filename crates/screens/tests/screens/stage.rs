@@ -39,7 +39,7 @@ pub fn card_in(buffer: &Buffer, user: &User, replica: usize) -> Option<String> {
             (1..6).map(|by| buffer.cell((x + by, *y)).map_or("", |it| it.symbol())).collect();
         buffer[(*x, *y)].symbol() == "╭" && title.contains(&format!("R{replica}"))
     };
-    let area = user.app.screens.layout(&user.app.context).pane(PaneId::Cluster)?;
+    let area = user.app.layout().pane(PaneId::Cluster)?;
     let (x, y) = area.positions().map(|at| (at.x, at.y)).find(is_corner)?;
     let right = (x..area.right()).find(|right| buffer[(*right, y)].symbol() == "╮")?;
     let bottom = (y..area.bottom()).find(|bottom| buffer[(x, *bottom)].symbol() == "╰")?;
@@ -83,7 +83,7 @@ fn every_size_has_a_box_for_each_replica_the_logs_and_a_sentence() {
             "{}",
             user.text()
         );
-        user.app.context.settings.ascii = true;
+        user.cx().settings.ascii = true;
         assert!(!picture(&user).contains('?'), "{}", user.text());
     }
 }
@@ -113,10 +113,10 @@ fn a_conflict_in_slow_motion_fills_two_quorums() {
     pass(&mut user, 400);
     pass(&mut user, 400);
     assert!(!user.app.is_moving());
-    let version = user.app.context.version();
+    let version = user.app.context().version();
     user.tick(60);
     user.tick(61);
-    assert!(user.app.context.version().0 <= version.0 + 1, "an idle stage needs no frames");
+    assert!(user.app.context().version().0 <= version.0 + 1, "an idle stage needs no frames");
 }
 
 #[test]
@@ -142,7 +142,8 @@ fn a_partition_has_sides_and_no_crosses() {
     assert_card(&user, 0, &["PreAccept ■■□ 2/3"]);
     assert!(user.text().contains("R0 needs 3 votes for put x 1, and can get only 2. Type heal"));
     assert_screen!("stage_partition_100x30", user);
-    (user.app.context.settings.ascii, user.app.context.settings.theme) = (true, Theme::Light);
+    user.cx().settings.ascii = true;
+    user.cx().settings.theme = Theme::Light;
     user.resize(80, 24);
     assert_screen!("stage_partition_ascii_light_80x24", user);
     let user = User::with(ScriptedCluster::after(&script), LARGE);

@@ -40,16 +40,16 @@ fn playback_steps_at_the_chosen_rate_until_the_cluster_is_idle() {
         tick(&mut user, 2_000 + 100 * tick_number);
     }
     assert!(user.text().contains("no message is left to deliver"));
-    assert!(!user.app.context.playback.on && user.app.context.pace().is_none());
+    assert!(!user.app.context().playback.on);
 }
 
 #[test]
 fn the_playback_key_pauses_a_running_cluster_and_stops_playback() {
     let mut user = User::new(LARGE);
     user.press("s");
-    assert!(user.view().conditions.paused && user.app.context.playback.on);
+    assert!(user.view().conditions.paused && user.app.context().playback.on);
     user.press("s");
-    assert!(!user.app.context.playback.on);
+    assert!(!user.app.context().playback.on);
     user.press("< < < < < < <");
     assert!(user.text().contains("playback rate: 1 step in 4s"));
 }
@@ -89,8 +89,8 @@ fn changes_are_marked_until_the_next_step() {
 fn the_preview_of_a_message_matches_its_delivery() {
     let mut user = User::held(LARGE);
     for _ in 0..12 {
-        let Some(next) = user.app.context.selection.input else { break };
-        let preview = user.app.context.requests().preview.of(next).expect("a preview").to_vec();
+        let Some(next) = user.app.context().selection.input else { break };
+        let preview = user.app.context().requests().preview.of(next).expect("a preview").to_vec();
         let before = user.view().trace_len;
         user.press("Enter");
         let view = user.view();
@@ -108,7 +108,7 @@ fn previews_take_no_steps() {
     user.press("j j j k G g j");
     assert_eq!(steps(&user), before);
     user.press("2 j j j j j j");
-    assert!(matches!(user.app.context.selection.input, Some(PendingInput::Deliver(_))));
+    assert!(matches!(user.app.context().selection.input, Some(PendingInput::Deliver(_))));
     assert_eq!(steps(&user), before);
 }
 
@@ -134,7 +134,7 @@ fn presentation_mode_plays_slowly_and_explains_each_step() {
     for size in [LARGE, (80, 24)] {
         let mut user = User::with(ScriptedCluster::held(), size);
         user.press("2 V Enter");
-        let rate = user.app.context.playback.rate();
+        let rate = user.app.context().playback.rate();
         assert_eq!(rate, "1 step in 2s");
         user.press("n");
         let entry = user.view().log.iter().next_back().unwrap().clone();
@@ -150,7 +150,7 @@ fn presentation_mode_plays_slowly_and_explains_each_step() {
         let first: Vec<&str> = sentence.split(' ').take(3).collect();
         assert!(user.text().contains(&first.join(" ")), "{sentence}\n{}", user.text());
         user.press("s V");
-        assert!(!user.app.context.settings.presenting);
+        assert!(!user.app.context().settings.presenting);
     }
 }
 

@@ -23,7 +23,7 @@ fn on_stage(replicas: usize, size: (u16, u16), lines: &[&str]) -> Viewer {
 }
 
 fn subject(viewer: &Viewer) -> InstanceId {
-    viewer.user.app.context.selection.instance.expect("a subject")
+    viewer.user.app.context().selection.instance.expect("a subject")
 }
 
 fn phase(viewer: &Viewer, id: InstanceId) -> Phase {
@@ -151,7 +151,7 @@ fn long_the_overview_keeps_the_subject_until_it_is_executed() {
         let id = subject(&viewer);
         let buffer = viewer.user.buffer();
         let text = picture::text(&buffer);
-        let layout = viewer.user.app.screens.layout(&viewer.user.app.context);
+        let layout = viewer.user.app.layout();
         assert!(id == before || phase(&viewer, before) == Phase::Executed, "{text}");
         assert!(text.contains(&format!("Instance {id} ")) && !text.contains("not decided yet"));
         let is_waiting = viewer.user.view().replicas.iter().any(|it| it.open.contains(&id));
@@ -241,10 +241,10 @@ fn long_answers_and_errors_stand_beside_the_story() {
         viewer.enter("get mine");
         viewer.watch(8);
         assert!(viewer.user.text().contains("get mine = 4"), "{}", viewer.user.text());
-        viewer.user.app.context.notify("wrote counters.csv", Severity::Good);
+        viewer.user.model().notify("wrote counters.csv", Severity::Good);
         assert!(viewer.user.text().contains("wrote counters.csv"));
         let error = format!("{}an error of several rows", "x ".repeat(60));
-        viewer.user.app.context.notify(error, Severity::Bad);
+        viewer.user.model().notify(error, Severity::Bad);
         let text = viewer.user.text();
         assert!(text.contains("several rows") && text.contains(": fast path."), "{text}");
     }

@@ -84,8 +84,9 @@ fn in_sentence(sentence: &str) -> Option<String> {
 
 /// Returns the command in the error, the answer or the message.
 fn in_message(user: &User) -> Option<String> {
-    let cx = &user.app.context;
-    let answer = matches!(user.app.overlay, Some(Overlay::Why)).then(|| cx.answer_text()).flatten();
+    let cx = user.app.context();
+    let answer =
+        matches!(user.app.window(), Some(Overlay::Why)).then(|| cx.answer_text()).flatten();
     let message = cx.feedback.message.clone().map(|(said, _)| said);
     in_sentence(&refusal(user).or(answer).or(message)?)
 }
@@ -94,7 +95,7 @@ fn in_message(user: &User) -> Option<String> {
 fn in_offers(user: &User) -> Vec<String> {
     let lines = offers(&user.app).into_iter().filter_map(|offer| match offer.action {
         OfferAction::Type(_) | OfferAction::Execute(_)
-            if user.app.shown_challenge().is_some()
+            if user.app.monitor().shown_challenge().is_some()
                 && offer.keys.is_empty()
                 && is_word(&offer.label) =>
         {
@@ -119,7 +120,7 @@ fn after(way: &str) -> User {
 
 #[track_caller]
 fn assert_accepts(mut user: User, line: &str, way: &str) {
-    user.app.context.feedback.message = None;
+    user.cx().feedback.message = None;
     go(&mut user, line);
     assert_eq!(refusal(&user), None, "\"{line}\" after {way}\n{}", user.text());
 }
@@ -137,7 +138,7 @@ fn the_command_in_a_message_is_accepted() {
 fn the_sleep_that_a_scripted_branch_suggests_is_accepted() {
     for way in ["put x 1; goto #1; crash R0; run", "put x 1; branch; load 1/s"] {
         let mut user = after("");
-        user.app.context.settings.front_end = FrontEnd::Film;
+        user.cx().settings.front_end = FrontEnd::Film;
         go(&mut user, way);
         let line = in_message(&user).unwrap_or_else(|| panic!("{way}\n{}", user.text()));
         assert_accepts(user, &line, way);
@@ -187,7 +188,7 @@ fn long_the_commands_of_a_lesson_are_accepted_on_their_pages() {
     for source in BUILT_IN {
         let at_page = |page| {
             let mut user = after(&format!("learn {}", source.name));
-            while user.panes().lesson.shown_lesson().unwrap().page < page {
+            while user.app.context().lesson().unwrap().page < page {
                 user.press("Enter");
             }
             user

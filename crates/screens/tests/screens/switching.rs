@@ -3,27 +3,27 @@
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::FrontEnd;
+use epaxos_screens::Hosting;
+use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::ids::Screen;
-use epaxos_screens::picture;
 use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::user::{User, key};
+use crate::user::User;
 
 /// A user at the prompt of a monitor that can start clusters.
 fn at_prompt(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, LARGE);
-    user.app.context.settings.starts_clusters = true;
+    user.cx().settings.starts_clusters = true;
     user.press(":");
     user
 }
 
 fn enter(user: &mut User, line: &str) {
-    user.type_in(if user.app.mode == Mode::Prompt { "" } else { ":" });
+    user.type_in(if user.app.mode() == Mode::Prompt { "" } else { ":" });
     user.type_in(line);
     user.press("Enter");
 }
@@ -56,7 +56,7 @@ fn a_lesson_leaves_the_cluster_and_its_screen_as_they_were() {
         for line in lines {
             enter(&mut user, line);
         }
-        user.app.context.feedback.message = None;
+        user.cx().feedback.message = None;
         let (before, steps) = (user.text(), user.cluster.view().log.len());
         enter(&mut user, "learn 1");
         assert_shows(&user, "step 1 of");
@@ -65,7 +65,7 @@ fn a_lesson_leaves_the_cluster_and_its_screen_as_they_were() {
         enter(&mut user, "crash R4");
         user.press("$");
         assert_shows(&user, "this is your live cluster; 9 returns to the lessons");
-        user.app.context.feedback.message = None;
+        user.cx().feedback.message = None;
         assert_eq!((user.text(), user.cluster.view().log.len()), (before, steps), "{lines:?}");
         user.press("9");
         assert_shows(&user, "step 2 of");
@@ -101,10 +101,10 @@ fn learn_lists_the_lessons_and_keeps_the_progress() {
     enter(&mut user, "theme light");
     enter(&mut user, "learn 3");
     user.press("$");
-    let settings = user.app.context.settings.clone();
+    let settings = user.app.context().settings.clone();
     assert_eq!(settings.theme.name(), "light");
     let mut later = at_prompt(ScriptedCluster::new(5));
-    later.app.context.settings.lessons = settings.lessons;
+    later.cx().settings.lessons = settings.lessons;
     enter(&mut later, "learn 1");
     assert_shows(&later, "step 2 of");
 }
@@ -112,15 +112,14 @@ fn learn_lists_the_lessons_and_keeps_the_progress() {
 #[test]
 fn a_lesson_works_beside_a_read_only_cluster_and_a_recording() {
     let mut user = at_prompt(ScriptedCluster::conflict());
-    user.app.context.settings.cluster = ShownCluster::ReadOnly;
+    user.cx().kind = RunKind::ReadOnly;
     enter(&mut user, "learn 1");
     assert!(!user.text().contains("READ-ONLY"), "{}", user.text());
     user.press("$");
     assert_shows(&user, "READ-ONLY");
 
     let mut user = at_prompt(ScriptedCluster::conflict());
-    let run = user.app.context.timeline.run_tree.clone();
-    user.app.context.open_recording(run);
+    user.open_recording();
     enter(&mut user, "learn 1");
     assert_shows(&user, "[$] back to the recording");
     user.press("$");
@@ -133,7 +132,9 @@ fn a_lesson_works_beside_a_read_only_cluster_and_a_recording() {
 fn a_monitor_that_begins_with_a_lesson_starts_its_cluster_on_request() {
     let mut user = at_prompt(ScriptedCluster::new(5));
     let mine = Lesson { title: "Mine".to_owned(), ..Lesson::parse(BUILT_IN[0].text).unwrap() };
-    user.app = user.app.with_lessons(vec![("mine".to_owned(), mine)], Some(0));
+    user.reopen(ClusterConfig::new(5), |monitor| {
+        monitor.with_lessons(vec![("mine".to_owned(), mine)], Some(0))
+    });
     user.press("$");
     start_cluster(&mut user);
     enter(&mut user, "put x 1");
@@ -148,8 +149,8 @@ fn a_monitor_that_begins_with_a_lesson_starts_its_cluster_on_request() {
 fn quitting_in_a_lesson_asks_about_the_cluster() {
     for quit in ["exit", "QUIT"] {
         let mut user = at_prompt(ScriptedCluster::after(&["crash R1"]));
-        user.app.context.settings.cluster = ShownCluster::Attached;
-        user.app.context.settings.saves_runs = true;
+        user.cx().kind = RunKind::Attached;
+        user.cx().settings.saves_runs = true;
         enter(&mut user, "bookmark here");
         enter(&mut user, "learn 1");
         enter(&mut user, quit);
@@ -163,9 +164,8 @@ fn quitting_in_a_lesson_asks_about_the_cluster() {
 #[test]
 fn the_key_that_quits_asks_in_a_lesson_if_replicas_run_elsewhere() {
     let mut user = at_prompt(ScriptedCluster::new(5));
-    let settings = &mut user.app.context.settings;
-    settings.cluster = ShownCluster::Attached;
-    settings.front_end = FrontEnd::Terminal;
+    user.cx().kind = RunKind::Attached;
+    user.cx().settings.front_end = FrontEnd::Terminal;
     user.wait(0);
     enter(&mut user, "learn 1");
     user.press("q");
@@ -186,7 +186,7 @@ fn reset_shows_an_empty_cluster_and_names_what_has_stopped() {
     start_cluster(&mut user);
     assert_shows(&user, "this is a new, empty cluster; the load has stopped");
     assert_shows(&user, "The logs are empty");
-    assert_eq!((user.app.context.theme().name(), user.app.mode), ("light", Mode::Prompt));
+    assert_eq!((user.app.context().theme().name(), user.app.mode()), ("light", Mode::Prompt));
     enter(&mut user, "get x");
     assert_eq!(user.view().total().proposals, 1);
 }
@@ -213,15 +213,18 @@ fn pasted_lines_after_a_reset_reach_the_new_cluster() {
 #[test]
 fn reset_refuses_stored_data_and_other_processes_also_from_a_lesson() {
     let external = ClusterConfig { external: true, ..ClusterConfig::new(5) };
-    for (config, cluster, has_data, reason) in [
-        (ClusterConfig::new(5), ShownCluster::Own, true, "never deletes stored data"),
-        (ClusterConfig::new(5), ShownCluster::Attached, false, "other processes"),
-        (ClusterConfig::new(5), ShownCluster::ReadOnly, false, "other processes"),
-        (external, ShownCluster::Own, false, "other processes"),
+    for (config, kind, reason) in [
+        (
+            ClusterConfig::new(5),
+            RunKind::Own(Hosting { has_data: true, ..Hosting::default() }),
+            "never deletes stored data",
+        ),
+        (ClusterConfig::new(5), RunKind::Attached, "other processes"),
+        (ClusterConfig::new(5), RunKind::ReadOnly, "other processes"),
+        (external, RunKind::default(), "other processes"),
     ] {
         let mut user = at_prompt(ScriptedCluster::with_config(config));
-        let settings = &mut user.app.context.settings;
-        (settings.cluster, settings.has_data) = (cluster, has_data);
+        user.cx().kind = kind;
         for before in ["reset", "learn 1"] {
             enter(&mut user, before);
             enter(&mut user, "reset");
@@ -243,7 +246,7 @@ fn reset_asks_before_it_ends_output_files_or_branches() {
         ("branch", false, "reset discards the branches and bookmarks"),
     ] {
         let mut user = at_prompt(ScriptedCluster::conflict());
-        user.app.context.settings.has_outputs = has_outputs;
+        user.cx().kind = RunKind::Own(Hosting { has_outputs, ..Hosting::default() });
         for between in [line, "theme dark"] {
             enter(&mut user, between);
             enter(&mut user, "reset");
@@ -282,17 +285,18 @@ fn the_demo_leaves_a_used_cluster_alone() {
             (steps, &[UiEffect::Demo][..])
         );
 
-        let mut demo = user.app.demo_beside(ClusterConfig::new(5));
-        demo.update(ScreenEvent::Resize(LARGE.0, LARGE.1));
-        assert!(
-            picture::text(&picture::of(&demo))
-                .contains("Any other key returns to your live cluster")
-        );
-        for (name, is_passed) in [("Space", false), ("Enter", false), ("p", true), ("C-c", true)] {
-            let passed = user.app.return_from_demo(ScreenEvent::Key(key(name)));
-            assert_eq!(passed.is_some(), is_passed, "{name}");
+        for (name, effects) in
+            [("Enter", vec![UiEffect::EndDemo]), ("C-c", vec![UiEffect::EndDemo, UiEffect::Quit])]
+        {
+            user.app.call(|monitor| monitor.open_demo(ClusterConfig::new(5)));
+            user.tick(2);
+            assert_shows(&user, "Any other key returns to your live cluster");
+            assert!(matches!(user.effects.last(), Some(UiEffect::DemoRequest(_))));
+            user.effects.clear();
+            user.press(name);
+            assert_eq!((user.cluster.view().log.len(), &user.effects), (steps, &effects), "{name}");
+            assert_shows(&user, "the demo has ended; this is your live cluster again");
         }
-        assert_shows(&user, "the demo has ended; this is your live cluster again");
     }
 }
 

@@ -4,11 +4,8 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::branch_format::known;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
-use epaxos_screens::app::{App, Mode};
-use epaxos_screens::context::MonitorSettings;
+use epaxos_screens::app::Mode;
 use epaxos_screens::ids::Screen;
-use epaxos_screens::screens::key_bindings;
-use epaxos_screens::theme::Theme;
 use proptest::prelude::*;
 
 use crate::scripted_cluster::ScriptedCluster;
@@ -22,9 +19,8 @@ pub fn command(user: &mut User, line: &str) -> String {
     user.type_in(line);
     user.press("Enter");
     let screen = user.text();
-    if user.app.mode != Mode::Normal {
+    if user.app.mode() != Mode::Normal {
         user.press("Esc");
-        user.app.prompt.accept();
     }
     screen
 }
@@ -53,14 +49,14 @@ fn stepping_back_and_forward_restores_the_screen() {
     for forward in 1..steps {
         user.press("n");
         assert_eq!(shown_len(&user), forward);
-        assert!(user.app.context.timeline.replay.is_some());
+        assert!(user.app.context().timeline.replay.is_some());
     }
     user.press("n");
-    assert!(user.app.context.timeline.replay.is_none(), "the last step is the live cluster");
+    assert!(user.app.context().timeline.replay.is_none(), "the last step is the live cluster");
     assert!(user.text().contains("this is the live cluster"));
-    user.app.context.feedback.message = None;
+    user.cx().feedback.message = None;
     let mut untouched = User::conflict(LARGE);
-    untouched.app.context.feedback.message = None;
+    untouched.cx().feedback.message = None;
     assert_eq!(user.text(), untouched.text());
     assert_eq!(live_len(&user), steps);
 }
@@ -77,8 +73,8 @@ fn steps_during_time_travel_appear_on_return() {
     assert!(live_len(&user) > steps);
     user.press("$");
     assert_eq!(shown_len(&user), live_len(&user));
-    assert!(user.app.context.timeline.replay.is_none());
-    assert_eq!(user.app.context.timeline.run_tree.main().len(), live_len(&user));
+    assert!(user.app.context().timeline.replay.is_none());
+    assert_eq!(user.app.context().timeline.run_tree.main().len(), live_len(&user));
 }
 
 #[test]
@@ -117,18 +113,18 @@ fn a_command_in_the_past_starts_a_branch() {
     let steps = live_len(&user);
     user.press("p p");
     command(&mut user, "put x 9 @R4");
-    assert_eq!(user.app.context.timeline.branch().name, "alt1");
+    assert_eq!(user.app.context().timeline.branch().name, "alt1");
     assert!(user.text().contains("BRANCH alt1"), "{}", user.text());
     user.press("T");
     assert!(user.view().in_flight.is_empty());
     let end = shown_len(&user);
     command(&mut user, "rename-branch late");
     command(&mut user, "branch");
-    assert_eq!(user.app.context.timeline.branch().name, "alt2");
+    assert_eq!(user.app.context().timeline.branch().name, "alt2");
     let screen = command(&mut user, "delete-branch late");
     assert!(screen.contains("alt2 branches off from late"), "{screen}");
     command(&mut user, "switch main");
-    assert!(user.app.context.timeline.replay.is_none());
+    assert!(user.app.context().timeline.replay.is_none());
     assert_eq!((shown_len(&user), live_len(&user)), (steps, steps));
     command(&mut user, "switch late");
     assert_eq!(shown_len(&user), end);
@@ -141,7 +137,7 @@ fn what_if_changes_a_step_in_a_new_branch() {
     let mut user = User::with(ScriptedCluster::after(&["put x 1", "settle"]), LARGE);
     let steps = live_len(&user);
     command(&mut user, "what-if #1 drop as lost");
-    assert_eq!(user.app.context.timeline.branch().name, "lost");
+    assert_eq!(user.app.context().timeline.branch().name, "lost");
     assert!(user.view().total().dropped == 1 && user.cluster.view().total().dropped == 0);
     user.press("$");
     command(&mut user, "what-if #0 change 'put x 2' as other");
@@ -149,7 +145,7 @@ fn what_if_changes_a_step_in_a_new_branch() {
     assert_eq!(store.get("x").map(|value| &value[..]), Some(&b"2"[..]));
     let screen = command(&mut user, "what-if #0 drop");
     assert!(screen.contains("#0 delivers no message"), "{screen}");
-    assert_eq!(user.app.context.timeline.run_tree.iter().count(), 3);
+    assert_eq!(user.app.context().timeline.run_tree.iter().count(), 3);
     user.press("$");
     assert_eq!((shown_len(&user), live_len(&user)), (steps, steps));
     user.press("B");
@@ -167,7 +163,7 @@ fn clicks_on_the_timeline_seek() {
     user.click(97, row);
     assert_eq!(shown_len(&user), 0);
     user.click(110, row);
-    assert!(user.app.context.timeline.replay.is_none());
+    assert!(user.app.context().timeline.replay.is_none());
 }
 
 /// A position looks the same whether the user steps or jumps to it.
@@ -191,7 +187,7 @@ fn every_screen_shows_the_selected_position() {
             assert_eq!(stepped, jumped, "{screen:?}");
         }
     }
-    assert_eq!(user.app.context.timeline.position().0, BranchId::MAIN);
+    assert_eq!(user.app.context().timeline.position().0, BranchId::MAIN);
 }
 
 #[test]
@@ -325,7 +321,7 @@ fn a_held_key_stops_at_the_live_cluster() {
         for _ in 0..20 {
             user.press(keys);
         }
-        assert!(user.app.context.timeline.replay.is_none());
+        assert!(user.app.context().timeline.replay.is_none());
         let screen = user.text();
         assert!(screen.contains(&format!("release {keys} before the next step")), "{screen}");
         // Time passes while the key stays down.
@@ -351,13 +347,11 @@ fn steps_stop_at_the_end_of_a_recording() {
     let mut run_tree = RunTree::new(ClusterConfig::new(5));
     run_tree.record_steps(BranchId::MAIN, &cluster.view().log);
     let mut user = User::with(ScriptedCluster::new(5), LARGE);
-    user.app = App::new(ClusterConfig::new(5), MonitorSettings::new(Theme::Dark, key_bindings()))
-        .with_recording(run_tree);
-    user.resize(LARGE.0, LARGE.1);
+    user.reopen(ClusterConfig::new(5), |monitor| monitor.with_recording(run_tree));
     for keys in ["n", "p n n n", "T"] {
         user.press(keys);
         assert!(user.text().contains("this is the end of the recording"), "{}", user.text());
-        assert_eq!(user.app.context.timeline.run_tree.iter().count(), 1);
+        assert_eq!(user.app.context().timeline.run_tree.iter().count(), 1);
     }
     // A branch can continue.
     user.press("b n");
@@ -388,14 +382,14 @@ fn rejected_or_harmless_commands_start_no_branch() {
         assert!(screen.contains(expected), "{line}: {screen}");
         user.press("Esc");
         assert_eq!(
-            (user.app.context.timeline.run_tree.iter().count(), shown_len(&user)),
+            (user.app.context().timeline.run_tree.iter().count(), shown_len(&user)),
             (1, 4),
             "{line}"
         );
     }
     assert!(user.cluster.view().conditions.breakpoints.is_empty());
     command(&mut user, "crash R4");
-    assert_eq!(user.app.context.timeline.branch().name, "alt1");
+    assert_eq!(user.app.context().timeline.branch().name, "alt1");
     assert_eq!(user.view().conditions.breakpoints.len(), 1);
     // At the end of a branch, such commands take no step either.
     let len = shown_len(&user);
@@ -415,7 +409,7 @@ fn playback_stops_at_the_live_cluster() {
         let tick = std::time::Duration::from_secs(second);
         user.send(epaxos_screens::screen_event::ScreenEvent::Tick(tick));
     }
-    assert!(user.app.context.timeline.replay.is_none() && !user.app.context.playback.on);
+    assert!(user.app.context().timeline.replay.is_none() && !user.app.context().playback.on);
     assert_eq!(live_len(&user), steps);
 }
 
@@ -428,9 +422,9 @@ fn a_breakpoint_hit_during_time_travel_is_announced_on_return() {
     user.cluster.run(&["put y 2 @R1", "settle"]);
     let reports = user.cluster.take_reports();
     user.send(epaxos_screens::screen_event::ScreenEvent::Reports(reports));
-    assert!(user.app.context.timeline.stopped.is_none());
+    assert!(user.app.context().timeline.stopped.is_none());
     user.press("$");
-    assert!(user.app.context.timeline.stopped.is_some(), "{}", user.text());
+    assert!(user.app.context().timeline.stopped.is_some(), "{}", user.text());
 }
 
 /// Generates sequences of script commands.
@@ -482,7 +476,7 @@ proptest! {
             (view.log.len(), known(view), flights, up, view.conditions.clone())
         };
         let screen = |user: &mut User| {
-            user.app.context.feedback.message = None;
+            user.cx().feedback.message = None;
             user.text()
         };
         user.press("j");
@@ -497,7 +491,7 @@ proptest! {
             user.press("n");
             prop_assert_eq!(&state(&user), expected);
         }
-        prop_assert!(user.app.context.timeline.replay.is_none());
+        prop_assert!(user.app.context().timeline.replay.is_none());
         for (now, then) in screen(&mut user).lines().zip(before.lines()) {
             prop_assert_eq!(now, then);
         }

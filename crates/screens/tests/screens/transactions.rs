@@ -41,5 +41,5 @@ fn a_watch_shows_changes_beside_the_answer() {
     assert!(!enter(&mut user, "cas --absent jobs/1 b").contains("watch R1"));
     assert!(enter(&mut user, "watch").contains("watch R1: put jobs/1 a (R0.0)"));
     user.press("Esc");
-    assert!(user.app.context.view().replicas.iter().all(|it| it.store.len() == 1));
+    assert!(user.app.context().view().replicas.iter().all(|it| it.store.len() == 1));
 }

@@ -2,7 +2,7 @@
 //!
 //! A transcript has a command in each line. After `=>` stands a part of its answer, and after `=!` a part of its refusal.
 
-use epaxos_screens::PlainMonitor;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
 
 use crate::plain::Lines;
@@ -39,7 +39,7 @@ const KEYS: [(&str, &str); 9] = [
 impl Monitor {
     fn new(way: Way) -> Self {
         if way == Way::Piped {
-            return Self::Pipe(Box::new(Lines::new(PlainMonitor::for_pipe)));
+            return Self::Pipe(Box::new(Lines::new(FrontEnd::Pipe)));
         }
         Self::Screen(Box::new(User::with(ScriptedCluster::new(5), (200, 50))), way)
     }
@@ -54,7 +54,7 @@ impl Monitor {
                         // In the panes, with no window and no earlier message.
                         go(user, "order");
                         user.press("Esc Esc");
-                        assert_eq!(user.app.mode, Mode::Normal);
+                        assert_eq!(user.app.mode(), Mode::Normal);
                         user.press(key);
                     }
                     None => go(user, line),
@@ -67,10 +67,10 @@ impl Monitor {
     /// Returns the state of all replicas, and the steps that have led to it.
     fn finish(self) -> Vec<String> {
         let app = match self {
-            Self::Screen(user, _) => user.app,
+            Self::Screen(user, _) => user.app.into_monitor(),
             Self::Pipe(pipe) => pipe.finish(),
         };
-        app.context.view().trace.iter().map(ToString::to_string).collect()
+        app.context().view().trace.iter().map(ToString::to_string).collect()
     }
 }
 

@@ -87,7 +87,7 @@ fn every_screen_can_be_read_without_unicode() {
     for size in SIZES {
         for keys in VIEWS {
             let mut user = open(keys, size);
-            user.app.context.settings.ascii = true;
+            user.cx().settings.ascii = true;
             let text = user.text();
             assert!(text.is_ascii(), "{keys}: {text}");
             assert!(!text.contains('?') || text.matches('?').count() < 8, "{keys}: {text}");
@@ -103,7 +103,7 @@ fn every_screen_can_be_read_without_colour() {
         for keys in VIEWS {
             let coloured = open(keys, size);
             let mut plain = open(keys, size);
-            plain.app.context.settings.theme = Theme::Mono;
+            plain.cx().settings.theme = Theme::Mono;
             assert_eq!(coloured.text(), plain.text(), "{keys}");
             let buffer = plain.buffer();
             let colours = buffer.content.iter().filter(|cell| {
@@ -122,7 +122,7 @@ fn every_screen_can_be_read_on_a_light_terminal() {
     for size in SIZES {
         for keys in VIEWS {
             let mut user = open(keys, size);
-            user.app.context.settings.theme = Theme::Light;
+            user.cx().settings.theme = Theme::Light;
             let buffer = user.buffer();
             let light = [Color::White, Color::LightYellow, Color::Yellow, Color::LightCyan];
             let unreadable = buffer
@@ -147,11 +147,11 @@ fn an_idle_screen_is_not_redrawn() {
         // The periodic checks complete in the first seconds, and the charts show the last minute.
         let quiet = if keys == "4" { 66 } else { 6 };
         (1..quiet).for_each(|second| user.tick(second));
-        let before = (user.app.context.feedback.revision, user.view().version);
+        let before = (user.app.context().feedback.revision, user.view().version);
         for second in quiet..quiet + 34 {
             user.send(ScreenEvent::Tick(Duration::from_secs(second)));
         }
-        assert_eq!((user.app.context.feedback.revision, user.view().version), before, "{keys}");
+        assert_eq!((user.app.context().feedback.revision, user.view().version), before, "{keys}");
     }
 }
 

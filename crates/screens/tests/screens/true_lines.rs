@@ -6,6 +6,7 @@ use epaxos_screens::context::Severity;
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::offer::{Offer, OfferAction};
 use epaxos_screens::render::offers;
+use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::size::sample;
 use crate::viewer::Viewer;
@@ -154,7 +155,7 @@ fn long_the_demo_cuts_no_sentence() {
         let mut viewer = Viewer::new(replicas, size, &["demo"]);
         for _ in 0..140 {
             (0..5).for_each(|_| viewer.glance());
-            let layout = viewer.user.app.screens.layout(&viewer.user.app.context);
+            let layout = viewer.user.app.layout();
             let story = layout.pane(PaneId::Detail).map(inner);
             let areas = story.into_iter().chain([layout.message]);
             let words = areas.flat_map(|area| viewer.user.rows_in(area)).collect::<String>();
@@ -172,8 +173,8 @@ fn a_sentence_of_any_length_covers_no_view() {
         [PaneId::Logs, PaneId::Trace, PaneId::Graph].map(|pane| rows(viewer, pane).len())
     };
     assert_eq!((heights(&viewer), viewer.user.find(" if R0-").unwrap().1), ([5, 4, 5], 20));
-    viewer.user.app.context.notify(format!("{}end", "word ".repeat(40)), Severity::Plain);
-    viewer.user.app.settle();
+    viewer.user.model().notify(format!("{}end", "word ".repeat(40)), Severity::Plain);
+    viewer.user.send(ScreenEvent::Frame);
     let text = viewer.user.text();
     assert_eq!(heights(&viewer), [5, 4, 4]);
     assert!(text.lines().nth(18).unwrap().starts_with('└') && text.contains("word end"), "{text}");

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 use epaxos_screens::FrontEnd;
+use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::context::ShownCluster;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::ids::Screen;
 use epaxos_screens::screen_event::ScreenEvent;
@@ -17,7 +17,7 @@ use crate::{LARGE, SIZES};
 /// A user whose keys take time.
 fn person(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, LARGE);
-    user.app.context.settings.front_end = FrontEnd::Terminal;
+    user.cx().settings.front_end = FrontEnd::Terminal;
     user.wait(0);
     user
 }
@@ -45,7 +45,7 @@ fn is_offered(user: &User, words: &str) -> bool {
 }
 
 fn hints(user: &User) -> String {
-    let layout = user.app.screens.layout(&user.app.context);
+    let layout = user.app.layout();
     user.rows_in(if layout.hints.is_empty() { layout.prompt } else { layout.hints }).concat()
 }
 
@@ -64,7 +64,7 @@ fn long_no_example_command_does_harm_in_the_panes() {
             user.press(["1", "2", "3", "7"][index % 4]);
             let (steps, conditions) = (user.view().log.len(), user.view().conditions.clone());
             type_at(&mut user, gap, line);
-            assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, line));
+            assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, line));
             assert_eq!(
                 (user.view().log.len(), &user.view().conditions),
                 (steps, &conditions),
@@ -72,7 +72,7 @@ fn long_no_example_command_does_harm_in_the_panes() {
             );
             user.press("Enter");
             assert!(!has_quit(&user) && down(&user).is_empty(), "{line}");
-            assert!(user.app.context.timeline.replay.is_none(), "{line}");
+            assert!(user.app.context().timeline.replay.is_none(), "{line}");
         }
     }
 }
@@ -97,7 +97,7 @@ fn a_harmful_key_counts_only_alone() {
         let mut user = person(ScriptedCluster::conflict());
         type_at(&mut user, 100, words);
         assert!(!has_quit(&user) && down(&user).is_empty(), "{words}");
-        assert_eq!(user.app.context.timeline.run_tree.iter().count(), 1, "{words}");
+        assert_eq!(user.app.context().timeline.run_tree.iter().count(), 1, "{words}");
     }
     let mut user = person(ScriptedCluster::conflict());
     type_at(&mut user, 100, "Put x");
@@ -118,7 +118,7 @@ fn a_harmful_key_counts_only_alone() {
 #[test]
 fn a_harmful_key_asks_first_on_a_cluster_in_other_processes() {
     let mut user = person(ScriptedCluster::conflict());
-    user.app.context.settings.cluster = ShownCluster::Attached;
+    user.cx().kind = RunKind::Attached;
     type_at(&mut user, 100, "c");
     assert!(down(&user).is_empty() && user.text().contains("other processes"), "{}", user.text());
     type_at(&mut user, 100, "c");
@@ -142,10 +142,10 @@ fn an_empty_prompt_passes_on_the_keys_that_begin_no_command() {
     user.press("3 : ?");
     assert!(user.text().contains("Available commands"));
     user.press("Esc");
-    assert_eq!((user.shown(), user.app.mode), (Screen::Graph, Mode::Prompt));
+    assert_eq!((user.shown(), user.app.mode()), (Screen::Graph, Mode::Prompt));
     user.press("x Left C-d");
     assert!(!has_quit(&user), "in a line, Ctrl-D belongs to the editor");
-    user.app.prompt.clear();
+    user.clear_line();
     user.press("C-d");
     assert!(has_quit(&user));
 }
@@ -170,7 +170,7 @@ fn the_player_always_has_the_step_and_the_way_back() {
             assert!(is_offered(&user, "$ now"), "{}", user.text());
         }
         user.press("$");
-        assert!(user.app.context.timeline.replay.is_none());
+        assert!(user.app.context().timeline.replay.is_none());
     }
 }
 
@@ -190,7 +190,7 @@ fn only_an_answer_from_a_branch_is_called_simulated() {
 #[test]
 fn a_read_only_monitor_offers_no_change() {
     let mut user = User::held(LARGE);
-    user.app.context.settings.cluster = ShownCluster::ReadOnly;
+    user.cx().kind = RunKind::ReadOnly;
     for keys in ["1", "2", "7", "1 :"] {
         user.press(keys);
         for refused in ["Space ", "step", "deliver", "drop", "cut", "play", "hold", "wake"] {

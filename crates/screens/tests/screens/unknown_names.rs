@@ -1,9 +1,8 @@
 //! Lines that name what does not exist: replicas, steps, instances, messages and commands.
 
-use epaxos_core::timeline::tree::BranchId;
 use epaxos_screens::FrontEnd;
-use epaxos_screens::context::ShownCluster;
-use epaxos_screens::{PlainMonitor, ScreenEvent};
+use epaxos_screens::RunKind;
+use epaxos_screens::ScreenEvent;
 use fastrand::Rng;
 
 use crate::plain::Lines;
@@ -59,12 +58,11 @@ const FORMS: &[&str] = &[
 fn in_mode(mode: &str, way: &str) -> User {
     let mut user =
         person(if mode == "demo" { ScriptedCluster::new(5) } else { ScriptedCluster::conflict() });
-    let cx = &mut user.app.context;
     match mode {
-        "recording" => cx.open_recording(cx.timeline.run_tree.clone()),
-        "attached" => cx.settings.cluster = ShownCluster::Attached,
-        "read-only" => cx.settings.cluster = ShownCluster::ReadOnly,
-        "browser" => cx.settings.front_end = FrontEnd::Page,
+        "recording" => user.open_recording(),
+        "attached" => user.cx().kind = RunKind::Attached,
+        "read-only" => user.cx().kind = RunKind::ReadOnly,
+        "browser" => user.cx().settings.front_end = FrontEnd::Page,
         _ => {}
     }
     go(&mut user, way);
@@ -121,15 +119,15 @@ fn check_mode(seed: u64, share: usize) {
     let mut user = in_mode(mode, way);
     for (line, has_form) in lines.into_iter().step_by(share) {
         println!("seed {seed}, {mode}: {line}");
-        user.app.context.feedback.message = None;
-        let before = user.app.context.timeline.position();
+        user.cx().feedback.message = None;
+        let before = user.app.context().timeline.position();
         user.send(ScreenEvent::Paste(format!("# a comment\n{line}\n")));
-        let is_explained = refusal(&user).is_some() || user.app.overlay.is_some();
-        let message = &user.app.context.feedback.message;
+        let is_explained = refusal(&user).is_some() || user.app.window().is_some();
+        let message = &user.app.context().feedback.message;
         let screen = user.text();
         assert!(is_explained || message.is_some() || !has_form, "no sentence\n{screen}");
         // Names of branches and files, texts and rules for later messages may be anything.
-        if !is_explained || mode == "demo" || user.app.context.timeline.position() != before {
+        if !is_explained || mode == "demo" || user.app.context().timeline.position() != before {
             user = in_mode(mode, way);
         }
     }
@@ -154,7 +152,7 @@ fn long_every_row_explains_unknown_names_in_every_mode() {
 #[test]
 fn every_row_explains_unknown_names_without_a_screen() {
     for (line, has_form) in lines(&mut Rng::with_seed(1)) {
-        let mut user = Lines::new(PlainMonitor::new);
+        let mut user = Lines::new(FrontEnd::Plain);
         user.enter("put x 1");
         assert!(!user.enter(&line).is_empty() || !has_form, "{line}");
     }
@@ -207,7 +205,7 @@ fn a_question_outlasts_the_way_back_to_a_smaller_cluster() {
     for question in ["R6.0", "R6", "R0.0 @R6", "R0.0 dep=R6.0"] {
         let mut user = person(ScriptedCluster::conflict());
         go(&mut user, &format!("resize 7; put x 3 @R6; graph; why {question}"));
-        user.app.context.go_to_and_report(BranchId::MAIN, 3);
+        user.go_to(3);
         user.send(ScreenEvent::Frame);
         assert!(user.text().contains("5 replicas"));
     }

@@ -4,8 +4,11 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
+use epaxos_core::ClusterConfig;
 use epaxos_core::observe::view::View;
+use epaxos_screens::RunKind;
 use epaxos_screens::Wins;
+use epaxos_screens::action::{Destination, PastAction};
 use epaxos_screens::app::App;
 use epaxos_screens::area::inner;
 use epaxos_screens::context::MonitorSettings;
@@ -15,6 +18,7 @@ use epaxos_screens::render::render;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::{Panes, key_bindings};
 use epaxos_screens::theme::Theme;
+use epaxos_screens::{Context, Monitor, Task};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -29,6 +33,8 @@ pub struct User {
     pub cluster: ScriptedCluster,
     /// The effects that the app requested, except requests to the cluster. The oldest is first.
     pub effects: Vec<UiEffect>,
+    /// The searches and other tasks that a terminal would run on its threads, except exports.
+    pub tasks: Vec<Task>,
     size: (u16, u16),
     /// Whether `send` completes background jobs immediately.
     pub runs_jobs: bool,
@@ -53,7 +59,8 @@ impl User {
             MonitorSettings::new(Theme::Dark, key_bindings()),
         );
         let reports = cluster.take_reports();
-        let mut user = Self { app, cluster, effects: Vec::new(), size, runs_jobs: true };
+        let mut user =
+            Self { app, cluster, effects: Vec::new(), tasks: Vec::new(), size, runs_jobs: true };
         user.send(ScreenEvent::Resize(size.0, size.1));
         user.send(ScreenEvent::Reports(reports));
         user
@@ -69,18 +76,77 @@ impl User {
                         events.push_back(ScreenEvent::Reports(self.cluster.serve(&request)));
                     }
                     UiEffect::HandIn => {
-                        let text =
-                            self.app.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()));
+                        let text = self.app.call(|monitor| {
+                            monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()))
+                        });
                         self.effects.extend(text.map(UiEffect::Copy));
                     }
                     effect => self.effects.push(effect),
                 }
             }
+            while let Some(task) = self.model().take_task() {
+                if task.makes_file() {
+                    self.finish(task);
+                } else {
+                    self.tasks.push(task);
+                }
+            }
             // Background jobs continue when no event waits.
-            if events.is_empty() && self.runs_jobs && self.app.context.has_job() {
+            if events.is_empty() && self.runs_jobs && self.app.context().has_job() {
                 events.push_back(ScreenEvent::ContinueJob);
             }
         }
+    }
+
+    /// Runs a task to its end, and passes its result on.
+    pub fn finish(&mut self, task: Task) {
+        let ticket = task.ticket();
+        if let Some(result) = task.run() {
+            self.app.call(|monitor| monitor.finish_task(&ticket, result));
+            self.send(ScreenEvent::Frame);
+        }
+    }
+
+    /// Replaces the monitor by a new one with the same settings, which `setup` prepares.
+    pub fn reopen(&mut self, config: ClusterConfig, setup: impl FnOnce(Monitor) -> Monitor) {
+        let monitor = Monitor::new(RunKind::default(), config, self.app.context().settings.clone());
+        self.app = App::of(setup(monitor), self.app.mode());
+        self.resize(self.size.0, self.size.1);
+    }
+
+    /// Replaces the live cluster by the recording of its run.
+    pub fn open_recording(&mut self) {
+        let run = self.app.context().timeline.run_tree.clone();
+        let clock = self.app.context().clock;
+        self.reopen(run.config().clone(), |monitor| monitor.with_recording(run));
+        self.cx().clock = clock;
+    }
+
+    /// Goes to the position after this many steps of the displayed branch.
+    pub fn go_to(&mut self, at: u64) {
+        let destination = at.checked_sub(1).map_or(Destination::Start, Destination::Step);
+        self.send(ScreenEvent::Execute(PastAction::GoTo(destination).into()));
+    }
+
+    /// Empties the line at the prompt. The window and the mode stay.
+    pub fn clear_line(&mut self) {
+        if !self.app.prompt().text().is_empty() {
+            let window = self.app.set_window(None);
+            let mode = self.app.mode();
+            self.app.edit("", 0);
+            self.app.set_window(window);
+            self.app.set_mode(mode);
+        }
+    }
+
+    /// Returns the model, to prepare a state. The next event shows it.
+    pub fn model(&mut self) -> &mut Monitor {
+        self.app.monitor_mut()
+    }
+
+    /// Returns the displayed run, for the same purpose.
+    pub fn cx(&mut self) -> &mut Context {
+        self.model().context_mut()
     }
 
     /// Executes commands as another client of the cluster.
@@ -120,7 +186,7 @@ impl User {
 
     /// Lets this many milliseconds pass on the clock of the screen.
     pub fn wait(&mut self, milliseconds: u64) {
-        let clock = self.app.context.clock.get_or_insert_default();
+        let clock = self.cx().clock.get_or_insert_default();
         *clock += Duration::from_millis(milliseconds);
         if self.app.is_moving() {
             self.send(ScreenEvent::Frame);
@@ -145,22 +211,22 @@ impl User {
 
     /// Returns the displayed cluster.
     pub fn view(&self) -> &View {
-        self.app.context.view()
+        self.app.context().view()
     }
 
     /// Returns the displayed screen.
     pub fn shown(&self) -> Screen {
-        self.app.screens.shown
+        self.app.screens().shown
     }
 
     /// Returns the focused pane.
     pub fn focused(&self) -> PaneId {
-        self.app.screens.focused(&self.app.context)
+        self.app.screens().focused(self.app.context())
     }
 
     /// Returns the state of the panes.
     pub fn panes(&self) -> &Panes {
-        &self.app.screens.panes
+        &self.app.screens().panes
     }
 
     /// Returns the screen as text.
@@ -175,7 +241,7 @@ impl User {
 
     /// Returns the rows within the frame of a visible pane.
     pub fn rows_of(&self, pane: PaneId) -> Option<Vec<String>> {
-        let area = self.app.screens.layout(&self.app.context).pane(pane)?;
+        let area = self.app.layout().pane(pane)?;
         Some(self.rows_in(inner(area)))
     }
 

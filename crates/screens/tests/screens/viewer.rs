@@ -24,7 +24,7 @@ impl Viewer {
     /// Starts at the prompt, and types these lines.
     pub fn new(replicas: usize, size: (u16, u16), lines: &[&str]) -> Self {
         let mut user = User::with(ScriptedCluster::new(replicas), size);
-        user.app.mode = Mode::Prompt;
+        user.app.set_mode(Mode::Prompt);
         let cluster = PacedCluster::new(ClusterConfig::new(replicas), NetworkConditions::default());
         let mut viewer = Self { user, cluster, now: Duration::ZERO };
         for line in lines {
@@ -102,7 +102,7 @@ impl Viewer {
 
     /// Returns the sentences of the story on the screen, without their signs.
     pub fn sentences(&self) -> Vec<String> {
-        let area = self.user.app.screens.layout(&self.user.app.context).message;
+        let area = self.user.app.layout().message;
         let sentence = |row: &String| Some(row.split_once(['✓', '►'])?.1.trim().to_owned());
         self.user.rows_in(area).iter().filter_map(sentence).collect()
     }
@@ -119,7 +119,7 @@ impl Viewer {
     }
 
     fn send(&mut self, event: ScreenEvent) {
-        self.user.app.context.clock = Some(self.now);
+        self.user.cx().clock = Some(self.now);
         for effect in self.user.app.update(event) {
             match effect {
                 UiEffect::Request(request) => self.cluster.request(request),

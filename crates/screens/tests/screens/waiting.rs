@@ -2,7 +2,7 @@
 
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::FrontEnd;
-use epaxos_screens::context::ShownCluster;
+use epaxos_screens::RunKind;
 use epaxos_screens::outline::Outline;
 use fastrand::Rng;
 
@@ -36,10 +36,9 @@ fn troubled(run: Run, random: &mut Rng) -> Viewer {
     let mut viewer = Viewer::new(5, SMALL, lines);
     viewer.watch(1);
     match run {
-        Run::Page => viewer.user.app.context.settings.front_end = FrontEnd::Page,
+        Run::Page => viewer.user.cx().settings.front_end = FrontEnd::Page,
         Run::Recording => {
-            let cx = &mut viewer.user.app.context;
-            cx.open_recording(cx.timeline.run_tree.clone());
+            viewer.user.open_recording();
             viewer.end_cluster();
         }
         _ => {}
@@ -68,10 +67,10 @@ fn while_an_instance_is_open_the_picture_changes_each_second() {
         for seed in 0..scaled(10) {
             let mut random = Rng::with_seed(seed * 10 + index);
             let mut viewer = troubled(run, &mut random);
-            viewer.enter(random.choice(["overview", "graph", "store", "present"]).unwrap());
+            viewer.enter(random.choice(["overview", "graph", "store", "stage"]).unwrap());
             viewer.enter(random.choice(["heal", "loss 30", "partition R0 R1 | R2"]).unwrap());
             viewer.enter("run");
-            let look = |viewer: &Viewer| (viewer.user.app.context.version(), viewer.user.text());
+            let look = |viewer: &Viewer| (viewer.user.app.context().version(), viewer.user.text());
             let mut before = look(&viewer);
             let mut still = 0;
             for _ in 0..30 {
@@ -107,7 +106,7 @@ fn with_a_majority_steps_alone_decide_every_instance() {
                     key => viewer.press(key),
                 }
             }
-            assert!(viewer.user.app.context.checks().violations().is_empty());
+            assert!(viewer.user.app.context().checks().violations().is_empty());
         }
         assert!(timers > 0, "{run:?}");
     }
@@ -130,7 +129,7 @@ fn the_announced_replica_recovers_at_the_announced_time() {
 #[test]
 fn the_page_has_the_countdown() {
     let mut viewer = Viewer::new(5, LARGE, &ORPHAN);
-    viewer.user.app.context.settings.front_end = FrontEnd::Page;
+    viewer.user.cx().settings.front_end = FrontEnd::Page;
     viewer.enter("run");
     viewer.watch_for("R1 timeout 3s", 3);
     assert!(format!("{:?}", Outline::of(&viewer.user.app)).contains("recovers R0.0 in 3s"));
@@ -165,8 +164,8 @@ fn keys_that_are_ahead_of_the_cluster_take_the_same_steps() {
 #[test]
 fn scripts_challenges_and_other_processes_fire_no_timer_with_a_step() {
     let [mut film, mut attached] = [(); 2].map(|()| Viewer::new(5, SMALL, &ORPHAN));
-    film.user.app.context.settings.front_end = FrontEnd::Film;
-    attached.user.app.context.settings.cluster = ShownCluster::Attached;
+    film.user.cx().settings.front_end = FrontEnd::Film;
+    attached.user.cx().kind = RunKind::Attached;
     let mut challenge = Viewer::new(5, SMALL, &["learn decide-twice"]);
     for viewer in [&mut film, &mut attached, &mut challenge] {
         viewer.enter("step all");
@@ -195,7 +194,7 @@ fn a_countdown_promises_no_recovery_without_a_majority() {
 #[test]
 fn an_attached_monitor_still_leads_to_wake() {
     let mut viewer = Viewer::new(5, SMALL, &ORPHAN);
-    viewer.user.app.context.settings.cluster = ShownCluster::Attached;
+    viewer.user.cx().kind = RunKind::Attached;
     viewer.enter("step all");
     viewer.watch_for("Type wake R1 to go on", 0);
     viewer.enter("step");

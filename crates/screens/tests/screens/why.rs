@@ -17,7 +17,7 @@ fn the_answer_opens_over_the_overview_and_esc_closes_it() {
     user.press("Tab Tab");
     let before = user.text();
     user.press("w");
-    assert!(matches!(user.app.overlay, Some(Overlay::Why)));
+    assert!(matches!(user.app.window(), Some(Overlay::Why)));
     assert!(user.text().contains("Why did R"), "{}", user.text());
     user.press("Esc");
     assert_eq!(user.text(), before);
@@ -29,11 +29,11 @@ fn every_clause_leads_to_its_target_or_reports_that_it_has_no_link() {
         let mut user = graph::open(cluster, size);
         user.press("w");
         assert_eq!(user.focused(), PaneId::Why);
-        let (_, questions, _) = user.app.context.answer().expect("an answer");
+        let (_, questions, _) = user.app.context().answer().expect("an answer");
         assert!(questions > 2);
         let mut links = 0;
         for question in 0..questions {
-            let clauses = user.app.context.answer().expect("an answer").2.clauses;
+            let clauses = user.app.context().answer().expect("an answer").2.clauses;
             for (index, clause) in clauses.iter().enumerate() {
                 let mut other = graph::open(
                     if size == LARGE { ScriptedCluster::conflict() } else { graph::blocked() },
@@ -60,17 +60,17 @@ fn a_clause_leads_to_the_event_that_proves_it() {
     user.press("/");
     user.type_in("key:x");
     user.press("Enter g w j");
-    let answer = user.app.context.answer().expect("an answer").2;
+    let answer = user.app.context().answer().expect("an answer").2;
     let link = answer.clauses[1].link.expect("a proof");
     let epaxos_core::explain::answer::ClauseLink::Entry(entry) = link else { panic!("{link:?}") };
-    let selected = user.app.context.selection.instance;
+    let selected = user.app.context().selection.instance;
     user.press("Enter");
     assert_eq!(user.shown(), Screen::SpaceTime);
     assert_eq!(user.panes().space_time.rows.entry(user.view()).unwrap().id, entry);
     user.press("Esc");
     assert_eq!((user.shown(), user.focused()), (Screen::Graph, PaneId::Why));
     assert_eq!(
-        (user.app.context.selection.instance, user.app.context.selection.observer),
+        (user.app.context().selection.instance, user.app.context().selection.observer),
         (selected, None)
     );
 }
@@ -81,15 +81,15 @@ fn a_typed_question_is_answered_and_an_invalid_one_is_rejected() {
     user.press(":");
     user.type_in("why R0.0 before=R4.0");
     user.press("Enter");
-    assert!(user.text().contains("Why is R0.0"), "{:?} {}", user.app.prompt.error(), user.text());
+    assert!(user.text().contains("Why is R0.0"), "{:?} {}", user.app.prompt().error(), user.text());
     user.press("Esc :");
     user.type_in("why R0.0 medium");
     user.press("Enter");
-    assert!(user.app.prompt.error().is_some());
+    assert!(user.app.prompt().error().is_some());
     user.press("C-u");
     user.type_in("why R9.0");
     user.press("Enter");
-    let message = user.app.prompt.error().map(|error| error.message.clone());
+    let message = user.app.prompt().error().map(|error| error.message.clone());
     assert!(message.is_some_and(|sentence| sentence.contains("R9")), "{}", user.text());
 }
 
@@ -107,14 +107,14 @@ fn every_description_of_an_instance_uses_the_same_replica() {
     let half_way = ["pause", "put y 1 @R0", "step 2", "crash R0", "run", "sleep 20s", "settle"];
     let mut user = User::with(ScriptedCluster::after(&half_way), LARGE);
     let id = InstanceId::new(ReplicaId(0), 0);
-    assert_eq!(user.app.context.selection.instance, Some(id));
+    assert_eq!(user.app.context().selection.instance, Some(id));
     let best = user.view().best_informed(id);
     assert_eq!(best, Some(ReplicaId(1)));
-    assert_eq!(user.app.context.derived.neighbourhood.observer(), best);
-    let short = epaxos_screens::draw::reason::in_short(&user.app.context);
+    assert_eq!(user.app.context().derived.neighbourhood.observer(), best);
+    let short = epaxos_screens::draw::reason::in_short(user.app.context());
     assert!(short.as_ref().is_some_and(|short| short.contains(" at R1: ")), "{short:?}");
     user.press("w");
-    let answer = user.app.context.answer().expect("an answer").2;
+    let answer = user.app.context().answer().expect("an answer").2;
     println!("{answer:?}");
     assert!(answer.paragraph().contains("R1"), "{answer:?}");
 }

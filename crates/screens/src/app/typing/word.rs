@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use crate::command::UiCommand;
+use crate::shell::action::Action;
 use crate::shell::row::Row;
 use crate::shell::table::TARGET;
 
@@ -38,7 +38,7 @@ impl Names {
                 row.is_script()
                     || !row.arguments().is_empty()
                     || row.name() == TARGET
-                    || row.key_command() == Some(UiCommand::Quit)
+                    || row.action() == Some(Action::Quit)
             });
         }
         Row::all().flat_map(Row::names).any(|name| name.starts_with(text))

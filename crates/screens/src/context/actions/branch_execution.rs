@@ -1,12 +1,15 @@
 //! Executes commands while a replay is shown, on the simulated cluster.
 
 use crate::context::jobs::BranchAdvance;
+use crate::context::jobs::Job;
 use crate::context::observed::Origin;
 use crate::context::player::Ahead;
 use crate::context::replay::BURST_MAX;
 use crate::context::requests::Pending;
 use crate::context::showing::Showing;
 use crate::context::{Context, Severity};
+use epaxos_core::Cluster;
+use epaxos_core::control::request::Report;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::StepCount;
@@ -25,11 +28,15 @@ impl Context {
         if self.challenge_in_force().is_some() && !command.is_read_only() {
             return self.play_move(command);
         }
-        if *command == ScriptCommand::Pause && self.jobs.advances_branch() {
-            self.stop_job();
+        if let Some(Job::Advance(advance)) = self.jobs.replay()
+            && !command.is_read_only()
+        {
+            if *command != ScriptCommand::Pause {
+                return Err(format!("{} is still running; Esc stops it", advance.title));
+            }
+            self.stop_replay();
             return Ok(());
         }
-        self.jobs.check_idle_for(command)?;
         if !command.is_read_only()
             || matches!(command, ScriptCommand::Inspect(Inspection::Preview(_)))
         {
@@ -54,6 +61,7 @@ impl Context {
             self.pause_branch();
         }
         self.request(Origin::Branch, self.order_of(command.clone()));
+        self.serve_branch();
         Ok(())
     }
 
@@ -110,11 +118,20 @@ impl Context {
     pub(super) fn serve_branch(&mut self) {
         let Some(replay) = &mut self.timeline.replay else { return };
         let reports = replay.cluster.serve(&mut replay.service, Clock::OnDemand);
-        self.on_replay_reports(Origin::Branch, reports);
+        replay.at = replay.cluster.view().log.len();
+        for report in reports {
+            let Report::CommandOutput { request, result } = report else {
+                self.on_report(Origin::Branch, report);
+                continue;
+            };
+            if let Some(pending) = self.take_pending(Origin::Branch, request, &result) {
+                self.finish_on_branch(&pending, result);
+            }
+        }
     }
 
     /// Processes the output of a command in a branch. Unless that is paused, a job delivers the new messages first.
-    pub(super) fn finish_on_branch(&mut self, pending: &Pending, output: ScriptResult) {
+    fn finish_on_branch(&mut self, pending: &Pending, output: ScriptResult) {
         let command = &pending.command;
         let title = command.to_string();
         let sets_in_motion =
@@ -134,7 +151,7 @@ impl Context {
         self.continue_advance(BranchAdvance {
             title,
             output,
-            message_before: self.feedback.message.clone(),
+            answered_before: self.feedback.answered,
             goal: None,
             delayed: *command == ScriptCommand::Step(StepCount::All) || !self.has_real_time(),
             deadline: None,

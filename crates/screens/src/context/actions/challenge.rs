@@ -1,6 +1,5 @@
 //! Plays a challenge in branches: moves, undo, the solution, and the same moves under the real rule.
 
-use crate::command::UiCommand;
 use crate::context::challenge::ActiveChallenge;
 use crate::context::observed::Origin;
 use crate::context::{Context, Navigation, Severity};
@@ -27,21 +26,6 @@ impl Context {
     /// Returns the challenge, if its rules apply to the displayed cluster.
     pub(crate) fn challenge_in_force(&self) -> Option<&ActiveChallenge> {
         self.course.challenge.as_deref().filter(|active| active.rescue.is_none())
-    }
-
-    /// Whether a challenge leaves no use for a command.
-    pub(crate) fn challenge_excludes(&self, command: UiCommand) -> bool {
-        self.challenge_in_force().is_some_and(|active| {
-            active.excludes(command, &self.timeline, &self.selection, self.playback)
-        })
-    }
-
-    /// Refuses a command that would make moves for the user.
-    pub(super) fn check_no_challenge(&self) -> Result<(), String> {
-        match self.challenge_in_force() {
-            Some(_) => Err("in a challenge, you make every move yourself".to_owned()),
-            None => Ok(()),
-        }
     }
 
     /// Judges the displayed position.
@@ -72,7 +56,7 @@ impl Context {
         if self.timeline.change_starts_branch() {
             self.begin_branch(None)?;
         }
-        self.feedback.message = None;
+        self.feedback.clear_message();
         if let Some(replay) = &mut self.timeline.replay {
             attempt.steps(at).iter().try_for_each(|step| replay.cluster.replay(step))?;
         }
@@ -92,7 +76,7 @@ impl Context {
     }
 
     /// Takes back all moves.
-    pub(super) fn start_again(&mut self) {
+    pub(super) fn restart_challenge(&mut self) {
         if let Some(active) = self.course.challenge.take() {
             self.open_challenge(active);
         }
@@ -100,7 +84,7 @@ impl Context {
 
     /// Shows the start of a branch with the author's solution.
     pub(crate) fn show_solution(&mut self) {
-        self.start_again();
+        self.restart_challenge();
         let Some(active) = &self.course.challenge else { return };
         let first = active.first_move();
         let steps = active.solution.steps(first);
@@ -130,7 +114,7 @@ impl Context {
     /// Shows the run of a link after `at` steps, as a branch of the lesson or the challenge on the screen.
     /// Returns false if it cannot be one.
     pub(crate) fn show_received(&mut self, run: &RunTree, at: u64) -> bool {
-        self.start_again();
+        self.restart_challenge();
         self.finish_film();
         let own = &self.timeline.run_tree;
         let has_start = |active: &ActiveChallenge| active.start.is_start_of(run, BranchId::MAIN);

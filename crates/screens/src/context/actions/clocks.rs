@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::context::observed::{Observed, Origin};
 use crate::context::{Context, Severity};
+use epaxos_core::Cluster;
 
 impl Context {
     /// Whether a branch follows the clock of the screen. In a film and without a screen, only the commands
@@ -51,9 +52,36 @@ impl Context {
         }
     }
 
+    /// Tells the charts of each running cluster how much time has passed.
+    pub(crate) fn extend_charts(&mut self, passed: Duration) {
+        let runs = !self.stands_still();
+        let replay = self.timeline.replay.as_mut().filter(|_replay| runs);
+        let live = self.timeline.live.as_mut().filter(|live| !live.view.conditions.paused);
+        for Observed { view, .. } in
+            replay.map(|replay| &mut replay.observed).into_iter().chain(live)
+        {
+            view.series.wait(passed, view.conditions.slow);
+        }
+    }
+
+    /// Pauses the branch after a goal or a breakpoint.
+    pub(super) fn pause_branch(&mut self) {
+        let (branch, _) = self.timeline.position();
+        if self.timeline.is_protected(branch) || !self.timeline.is_at_end() {
+            return;
+        }
+        let Some(replay) = &mut self.timeline.replay else { return };
+        let mut conditions = replay.cluster.view().conditions.clone();
+        if !conditions.paused {
+            conditions.paused = true;
+            replay.cluster.set_conditions(conditions).expect("a simulated cluster accepts all");
+            self.follow_replay(Origin::Branch);
+        }
+    }
+
     /// Runs the displayed branch up to the present.
     pub(crate) fn run_branch(&mut self) {
-        if self.stands_still() || self.has_job() {
+        if self.stands_still() || self.is_replaying() {
             return;
         }
         let Some(now) = self.clock else {
@@ -69,18 +97,6 @@ impl Context {
         if let Some(reason) = error.map(|error| error.to_string()).or(full) {
             self.pause_branch();
             self.notify(format!("the branch is paused: {reason}"), Severity::Bad);
-        }
-    }
-
-    /// Tells the charts of each running cluster how much time has passed.
-    pub(crate) fn extend_charts(&mut self, passed: Duration) {
-        let runs = !self.stands_still();
-        let replay = self.timeline.replay.as_mut().filter(|_replay| runs);
-        let live = self.timeline.live.as_mut().filter(|live| !live.view.conditions.paused);
-        for Observed { view, .. } in
-            replay.map(|replay| &mut replay.observed).into_iter().chain(live)
-        {
-            view.series.wait(passed, view.conditions.slow);
         }
     }
 }

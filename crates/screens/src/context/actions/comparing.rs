@@ -2,7 +2,7 @@
 
 use crate::area;
 use crate::context::Context;
-use crate::shell::timeline_command::TimelineCommand;
+use crate::shell::action::PastAction;
 use crate::text;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::compare::{Comparison, ComparisonRow, compare};
@@ -23,8 +23,10 @@ impl Context {
         }
         let mut ends = Vec::new();
         let name = |id: BranchId| self.timeline.run_tree.get(id).map(|branch| branch.name.clone());
-        let command = TimelineCommand::Compare(name(one), name(other));
-        if self.seek_first(one, u64::MAX, &command) || self.seek_first(other, u64::MAX, &command) {
+        let command = PastAction::Compare(name(one), name(other));
+        if self.seek_first(one, u64::MAX, command.clone())
+            || self.seek_first(other, u64::MAX, command)
+        {
             return Ok(());
         }
         let run_tree = &mut self.timeline.run_tree;

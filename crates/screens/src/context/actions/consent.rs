@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::context::{Context, Severity, ShownCluster};
+use crate::context::RunKind;
+use crate::context::{Context, Severity};
 use crate::shell::front_end::FrontEnd;
 use epaxos_core::script::command::ScriptCommand;
 
@@ -30,7 +31,7 @@ impl Context {
     pub(super) fn has_consent_to(&mut self, command: &ScriptCommand) -> bool {
         // A program cannot answer, and means what it sends.
         let has_person = matches!(self.front_end(), FrontEnd::Terminal | FrontEnd::Plain);
-        let is_shared = self.settings.cluster == ShownCluster::Attached && self.showing().is_live();
+        let is_shared = self.kind == RunKind::Attached && self.showing().is_live();
         if !has_person || !is_shared || !disturbs(command) {
             return true;
         }

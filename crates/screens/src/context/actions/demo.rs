@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use crate::command::UiCommand;
 use crate::context::demo::{Cue, Demo};
 use crate::context::observed::Observed;
 use crate::context::{Context, Severity};
@@ -12,22 +11,14 @@ use epaxos_core::script::command::{NetworkChange, ScriptCommand};
 
 impl Context {
     /// Starts the demo with the next tick.
-    pub fn start_demo(&mut self) {
+    pub(crate) fn start_demo(&mut self) {
         self.demo = Some(Demo::default());
     }
 
-    /// Executes a control of the player. The cluster waits while the user looks back.
-    pub(crate) fn steer_demo(&mut self, control: UiCommand) {
-        if self.can_handle(control) != Some(true) {
-            return;
-        }
-        if control == UiCommand::StepBack && !self.stands_still() {
+    /// Lets the cluster wait while the user looks back.
+    pub(crate) fn pause_demo(&mut self) {
+        if !self.stands_still() {
             self.play_commands(vec![ScriptCommand::Pause]);
-        }
-        self.handle(control);
-        // The front end continues only the jobs of the user's own monitor.
-        while self.has_job() {
-            self.continue_job();
         }
     }
 

@@ -35,7 +35,7 @@ impl Context {
             }
             self.timeline.film.iter_mut().for_each(|film| film.now = 0.0);
         }
-        self.feedback.message = None;
+        self.feedback.clear_message();
         self.playback.on = true;
         self.playback.last = self.clock;
     }

@@ -1,16 +1,17 @@
 //! Creates offers, with the keys that perform them at the moment.
 
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::key_route::KeyHolder;
 use crate::keys::KeyContext;
 use crate::offer::{Offer, OfferAction};
+use crate::shell::action::Action;
 
 impl Context {
     /// Returns the offer of a command.
-    pub(crate) fn offer(&self, command: UiCommand, label: impl Into<String>) -> Offer {
-        let keys = self.surface.key_route.keys_for(command, &self.settings);
-        Offer::new(label, keys, OfferAction::Execute(command))
+    pub(crate) fn offer(&self, action: impl Into<Action>, label: impl Into<String>) -> Offer {
+        let action = action.into();
+        let keys = self.surface.key_route.keys_for(&action, &self.settings);
+        Offer::new(label, keys, OfferAction::Execute(action))
     }
 
     /// Returns the offer of a command that acts on the pane that draws it. The keys reach only the
@@ -18,12 +19,13 @@ impl Context {
     pub(crate) fn offer_in_pane(
         &self,
         is_focused: bool,
-        command: UiCommand,
+        action: impl Into<Action>,
         label: impl Into<String>,
     ) -> Offer {
         let is_covered = matches!(self.surface.key_route.holder, KeyHolder::Other(it) if it != KeyContext::Prompt);
-        let Offer { label, keys, .. } = self.offer(command, label);
+        let action = action.into();
+        let Offer { label, keys, .. } = self.offer(action.clone(), label);
         let keys = if is_focused && !is_covered { keys } else { Vec::new() };
-        Offer::new(label, keys, OfferAction::ExecuteInPane(command))
+        Offer::new(label, keys, OfferAction::ExecuteInPane(action))
     }
 }

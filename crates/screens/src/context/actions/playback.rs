@@ -1,9 +1,5 @@
 //! Automatic playback, and the marks at what the last step changed.
 
-use std::time::Duration;
-
-use crate::command::UiCommand;
-use crate::context::player::Ahead;
 use crate::context::{Context, Severity};
 use crate::shell::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
 use epaxos_core::observe::log::EntryId;
@@ -11,11 +7,6 @@ use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
-    /// Returns the interval at which the screen needs ticks. None for the default interval.
-    pub fn pace(&self) -> Option<Duration> {
-        self.playback.on.then(|| self.playback.interval())
-    }
-
     /// Takes one step after another, from the next tick on.
     pub(super) fn start_playback(&mut self) {
         self.playback.on = true;
@@ -38,41 +29,10 @@ impl Context {
         );
     }
 
-    /// Takes the next step if it is due.
-    pub(super) fn play_next_step(&mut self, now: Duration) {
-        if self.is_within_film() {
-            return self.run_film();
-        }
-        // The playback waits for the previous step.
-        if !self.playback.on || !self.timeline.is_idle() {
-            return;
-        }
-        // If a tick arrives slightly early, the step must not wait for the next tick.
-        let interval = self.playback.interval();
-        let due = self.playback.last.is_none_or(|last| now + TICK_TOLERANCE >= last + interval);
-        if !due {
-            return;
-        }
-        self.playback.last = Some(now);
-        if self.ahead() == Ahead::RecordedSteps {
-            let (branch, at) = self.timeline.position();
-            self.go_to_and_report(branch, at + 1);
-            self.start_branch_clock();
-            self.feedback.revision += 1;
-            return;
-        }
-        if !self.player().can_step() || self.challenge_excludes(UiCommand::Step) {
-            self.playback.on = false;
-            self.notify("no message is left to deliver", Severity::Plain);
-            return;
-        }
-        self.submit(ScriptCommand::Step(StepCount::Some(1)));
-    }
-
     /// Turns presentation mode on or off: the stage, a slower playback, larger diagrams, and a sentence about
     /// each step.
-    pub(super) fn toggle_presentation(&mut self) {
-        self.settings.presenting = !self.settings.presenting;
+    pub(crate) fn set_presenting(&mut self, is_on: bool) {
+        self.settings.presenting = is_on;
         if self.settings.presenting {
             self.playback.rate = PRESENTATION_RATE;
         } else {
@@ -131,6 +91,3 @@ impl Context {
         self.is_stepping() && self.timeline.last_step_start.is_some_and(|start| since >= start)
     }
 }
-
-/// How early a tick may arrive.
-const TICK_TOLERANCE: Duration = Duration::from_millis(5);

@@ -4,6 +4,9 @@ use std::time::Duration;
 
 use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
+use crate::keys::KeyContext;
+use crate::shell::action::Action;
+use crate::shell::action::PlayerAction;
 use crate::shell::rates::RateChange;
 use epaxos_core::script::command::{NetworkChange, ScriptCommand, StepCount};
 
@@ -34,7 +37,7 @@ impl Context {
         }
     }
 
-    pub(super) fn play_or_pause(&mut self) {
+    fn play_or_pause(&mut self) {
         match self.ahead() {
             _ if self.playback.on => self.playback.on = false,
             _ if self.film().is_some() => self.play_film(),
@@ -51,7 +54,7 @@ impl Context {
     }
 
     /// Executes `play`. In a script, it pauses the cluster and delivers one message at a time.
-    pub(super) fn play(&mut self) {
+    fn play(&mut self) {
         if self.has_real_time() || self.playback.on || self.ahead() != Ahead::Time {
             return self.play_or_pause();
         }
@@ -73,29 +76,84 @@ impl Context {
             Ahead::Time | Ahead::Deliveries => {
                 // An earlier message would hide the preview of each later step.
                 if self.has_real_time() {
-                    self.feedback.message = None;
+                    self.feedback.clear_message();
                 }
                 self.submit(ScriptCommand::Step(StepCount::Some(1)));
             }
         }
     }
 
-    /// Moves along the recorded steps. A held key stops at their end.
-    pub(super) fn skip_steps(&mut self, count: u64) {
-        let (branch, at) = self.timeline.position();
-        self.go_to_and_report(branch, at.saturating_add(count));
-        let is_open_end =
-            self.has_real_time() && matches!(self.ahead(), Ahead::Time | Ahead::Deliveries);
-        self.playback.reached_end = (self.showing().is_live() || is_open_end).then_some(true);
-    }
-
     /// Changes the speed that the player shows.
-    pub(super) fn change_speed(&mut self, change: RateChange) {
+    fn change_speed(&mut self, change: RateChange) {
         if !self.player().is_speed_of_cluster() {
             self.set_rate(change);
         } else if let Some(slow) = self.player().next_slow_motion(change) {
-            self.feedback.message = None;
+            self.feedback.clear_message();
             self.submit(NetworkChange::Slow(slow).into());
+        } else {
+            let word = if change == RateChange::Faster { "faster" } else { "slower" };
+            self.notify(format!("the cluster cannot go {word}"), Severity::Plain);
         }
     }
+
+    /// Performs a control of the player.
+    pub(crate) fn control(&mut self, action: PlayerAction) {
+        match action {
+            PlayerAction::PauseOrRun => self.play_or_pause(),
+            PlayerAction::Step if self.waits_for_release(action.into()) => {}
+            PlayerAction::Step => self.step(),
+            PlayerAction::Play if self.has_real_time() && self.player().is_playing() => {
+                self.notify("it is playing already; pause stops it", Severity::Plain);
+            }
+            PlayerAction::Play | PlayerAction::Stop | PlayerAction::PlayOrStop => self.play(),
+            PlayerAction::Faster => self.change_speed(RateChange::Faster),
+            PlayerAction::Slower => self.change_speed(RateChange::Slower),
+            PlayerAction::Speed(change) => self.set_rate(change),
+        }
+    }
+
+    /// Whether a step key is still pressed after steps through a replay reached the end of its run.
+    pub(crate) fn waits_for_release(&mut self, action: Action) -> bool {
+        let Some(pressed) = &mut self.playback.reached_end else { return false };
+        *pressed = true;
+        let key = self.key(KeyContext::Normal, action);
+        let place = if self.showing().is_live() { "the live cluster" } else { "the last step" };
+        let message = format!("this is {place}; release {key} before the next step");
+        self.notify(message, Severity::Plain);
+        true
+    }
+
+    /// Takes the next step if it is due.
+    pub(super) fn play_next_step(&mut self, now: Duration) {
+        if self.is_within_film() {
+            return self.run_film();
+        }
+        // The playback waits for the previous step.
+        if !self.playback.on || !self.timeline.is_idle() {
+            return;
+        }
+        // If a tick arrives slightly early, the step must not wait for the next tick.
+        let interval = self.playback.interval();
+        let due = self.playback.last.is_none_or(|last| now + TICK_TOLERANCE >= last + interval);
+        if !due {
+            return;
+        }
+        self.playback.last = Some(now);
+        if self.ahead() == Ahead::RecordedSteps {
+            let (branch, at) = self.timeline.position();
+            self.go_to_and_report(branch, at + 1);
+            self.start_branch_clock();
+            self.feedback.revision += 1;
+            return;
+        }
+        if !self.allows(&PlayerAction::Step.into()) {
+            self.playback.on = false;
+            self.notify("no message is left to deliver", Severity::Plain);
+            return;
+        }
+        self.submit(ScriptCommand::Step(StepCount::Some(1)));
+    }
 }
+
+/// How early a tick may arrive.
+const TICK_TOLERANCE: Duration = Duration::from_millis(5);

@@ -4,7 +4,7 @@ use crate::context::{Context, Navigation, Severity};
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::network::{Delivery, HeldBy};
-use epaxos_core::script::command::{Inspection, MessageSelector, ScriptCommand};
+use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::service::Order;
 use epaxos_core::script::stepping::steppable;
 use epaxos_protocol::id::MessageId;
@@ -19,14 +19,6 @@ impl Context {
     /// Whether buttons take the place of the list of held messages, whose cursor is then out of sight.
     pub(crate) fn has_move_buttons(&self) -> bool {
         self.front_end().is_in_browser() && self.course.challenge.is_some()
-    }
-
-    /// Delivers a message, or fires a timer.
-    pub(crate) fn trigger(&mut self, input: PendingInput) {
-        self.submit(match input {
-            PendingInput::Deliver(id) => ScriptCommand::Deliver(MessageSelector::Id(id)),
-            PendingInput::Wake(replica) => ScriptCommand::Wake { replica },
-        });
     }
 
     /// Returns the effect of Enter in a sentence. In a pane, Enter triggers the selection. At the prompt it
@@ -78,7 +70,7 @@ impl Context {
             let advice = "pause, or type slow, to catch a message";
             return self.notify(format!("{id} is no longer in flight; {advice}"), Severity::Plain);
         };
-        self.feedback.message = None;
+        self.feedback.clear_message();
         if held != HeldBy::Rule && !self.stands_still() && !self.is_elsewhere() {
             self.submit(ScriptCommand::Pause);
         }
@@ -113,5 +105,6 @@ impl Context {
         requests.preview.pending = Some((id, subject));
         let command = ScriptCommand::Inspect(Inspection::Preview(next));
         self.send(self.timeline.addressee(), id, Order::Command(command));
+        self.serve_branch();
     }
 }

@@ -1,8 +1,8 @@
 //! Questions about the selection, and their answers: the selected question and the selected clause.
 
-use crate::command::Movement;
 use crate::context::questions::{QuestionSelection, SelectedSubject};
 use crate::context::{Context, Navigation, Severity};
+use crate::shell::pane_key::Movement;
 use epaxos_core::explain::answer::Answer;
 use epaxos_core::explain::explain;
 use epaxos_core::explain::question::{About, Question};

@@ -1,9 +1,12 @@
 //! Processes the reports of a cluster, live or simulated, and tells the user what they mean.
 
-use crate::context::answers::{ONE_LINE, ResultKind};
+use crate::context::answers::ONE_LINE;
+use crate::context::notice::AnswerNotice;
+use crate::context::notice::Notice;
 use crate::context::observed::{Observed, Origin};
 use crate::context::outage::Outage;
-use crate::context::{Context, Navigation, Severity, ShownCluster};
+use crate::context::requests::Pending;
+use crate::context::{Context, Navigation, Severity};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::proposals::Answer;
 use epaxos_core::control::request::Report;
@@ -12,55 +15,43 @@ use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::cluster_event::Effect;
 use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::log::instance_of;
-use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::command::ScriptCommand;
-use epaxos_protocol::command::{Outcome, text};
+use epaxos_protocol::command::Outcome;
 use epaxos_protocol::event::Event;
 
 impl Context {
-    /// Processes reports of the live cluster.
-    pub fn on_reports(&mut self, reports: Vec<Report>) {
-        for report in reports {
-            self.on_report(Origin::Live, report);
-        }
-        let message = self.feedback.message.as_ref().map(|(shown, _)| shown.as_str());
-        // The past and the branches have replicas of their own.
-        let is_shown = self.showing().is_live();
-        if let Some(Observed { requests, view, .. }) = &mut self.timeline.live
-            && let Some((message, severity)) =
-                requests.update_outage(message, is_shown.then_some(view))
-        {
-            self.notify(message, severity);
-        }
-        self.check_until();
-        if let Some(message) = self.feedback.last.take() {
-            self.notify(message, Severity::Good);
-        }
-    }
-
     /// Processes the new reports of the displayed replay.
     pub(super) fn follow_replay(&mut self, origin: Origin) {
         let Some(replay) = &mut self.timeline.replay else { return };
-        let reports = replay.cluster.take_reports();
-        self.on_replay_reports(origin, reports);
-    }
-
-    pub(super) fn on_replay_reports(&mut self, origin: Origin, reports: Vec<Report>) {
-        if let (Origin::Branch, Some(replay)) = (origin, &mut self.timeline.replay) {
+        if origin == Origin::Branch {
             replay.at = replay.cluster.view().log.len();
         }
-        for report in reports {
+        for report in replay.cluster.take_reports() {
             self.on_report(origin, report);
         }
     }
 
-    fn on_report(&mut self, origin: Origin, report: Report) {
-        if let Report::CommandOutput { request, result } = report {
-            return self.on_output(origin, request, result);
+    /// Returns the command that an output ends. Keeps a preview, and shows an output without a command.
+    pub(super) fn take_pending(
+        &mut self,
+        origin: Origin,
+        request: u64,
+        output: &ScriptResult,
+    ) -> Option<Pending> {
+        let Observed { requests, .. } = self.timeline.observed_mut(origin)?;
+        if requests.preview.take(request, output) {
+            return None;
         }
+        let pending = requests.pending.remove(&request);
+        if pending.is_none() {
+            self.show_result(String::new(), output.clone());
+        }
+        pending
+    }
+
+    /// Processes a report that is no output.
+    pub(super) fn on_report(&mut self, origin: Origin, report: Report) {
         let is_shown = origin != Origin::Live || self.showing().is_live();
-        let is_step = matches!(report, Report::Event(ClusterEvent::Step(_)));
         if let Report::Event(event) = &report {
             let live = &self.timeline.live_or_shown().view;
             if origin == Origin::Live && self.is_elsewhere() && begins_process(event, live) {
@@ -80,45 +71,12 @@ impl Context {
         }
         if is_shown {
             self.report_violation();
-            if is_step && origin == Origin::Live {
-                self.show_failed_test();
-            }
             if self.view().breakpoint_hit != last_hit {
                 self.report_breakpoint();
             }
         }
-        match answer {
-            // Lines of text have the answers after the steps of their turn.
-            Some(answer) if origin == Origin::Live && !self.front_end().has_screen() => {
-                self.feedback.answers.untold.push(answer);
-            }
-            Some(answer) => self.show_answer(&answer, origin),
-            None => {}
-        }
-    }
-
-    fn on_output(&mut self, origin: Origin, request: u64, output: ScriptResult) {
-        let Some(Observed { requests, .. }) = self.timeline.observed_mut(origin) else { return };
-        if requests.preview.take(request, &output) {
-            return;
-        }
-        let Some(pending) = requests.pending.remove(&request) else {
-            return self.show_result(String::new(), output);
-        };
-        if origin != Origin::Live {
-            return self.finish_on_branch(&pending, output);
-        }
-        // A read-only monitor can propose at no replica.
-        if let Err(error) = &output
-            && self.settings.cluster != ShownCluster::ReadOnly
-        {
-            requests.outage = Some(Outage::of_command(error, pending.addressees));
-        }
-        if matches!(pending.command, ScriptCommand::Step(_)) && self.showing().is_live() {
-            self.derived.timers.follow_step(self.timeline.view());
-        }
-        if !self.continue_until(request, &output) {
-            self.show_result(pending.command.to_string(), output);
+        if let Some(answer) = answer {
+            self.show_answer(&answer, origin);
         }
     }
 
@@ -143,7 +101,7 @@ impl Context {
         let Some(hit) = self.view().breakpoint_hit.clone() else { return };
         self.playback.on = false;
         self.derived.subject.is_held = false;
-        self.notify(hit.to_string(), Severity::Bad);
+        self.tell(Notice::Breakpoint(hit.to_string()));
         self.timeline.stopped = Some(hit.clone());
         let instance = self.view().log.get(hit.entry).and_then(|entry| instance_of(entry));
         if let Some(instance) = instance.or(self.selection.instance) {
@@ -172,49 +130,37 @@ impl Context {
         }
     }
 
-    /// Shows the answer to a proposal.
-    pub(crate) fn show_answer(&mut self, answer: &Answer, origin: Origin) {
+    /// Tells the answer to a proposal.
+    fn show_answer(&mut self, answer: &Answer, origin: Origin) {
         let is_simulated = origin != Origin::Live;
         let name = answer.proposal.operation.to_string();
         // A long value must not push the result off the screen.
         let name =
             if self.front_end().has_screen() { crate::text::cut(&name, ONE_LINE) } else { name };
         // A lesson has no live cluster that the user could mistake for the source.
-        let source = if is_simulated && !self.settings.has_lessons { " (simulated)" } else { "" };
-        let cluster = is_simulated.then_some(self.timeline.switches);
-        let outcome = match &answer.result {
+        let remark = if is_simulated && !self.kind.is_course() { " (simulated)" } else { "" };
+        let result = match &answer.result {
             Ok(outcome @ Outcome::Unknown) => {
-                let reason = "an earlier attempt may have taken effect";
-                let error = format!("{name} = {outcome}: {reason}{source}");
-                return self.show_result(name, Err(error));
+                Err(format!("{name} = {outcome}: an earlier attempt may have taken effect{remark}"))
             }
-            Ok(outcome) => outcome,
+            Ok(outcome) => Ok(outcome.clone()),
             Err(error) => {
                 // A process may end before the monitor hears of its last proposal.
                 let error = if answer.proposal.instance.is_some() || self.is_elsewhere() {
-                    format!("{name}: outcome unknown, it may still be executed: {error}{source}")
+                    format!("{name}: outcome unknown, it may still be executed: {error}{remark}")
                 } else {
-                    format!("{name} failed: {error}{source}")
+                    format!("{name} failed: {error}{remark}")
                 };
                 if let Some(Observed { requests, view, .. }) = self.timeline.observed_mut(origin) {
                     requests.outage = Some(Outage::of_answer(&error, view));
                     requests.doubt(answer, name.clone());
                 }
-                return self.show_result(name, Err(error));
+                Err(error)
             }
         };
-        let listing = listing(outcome);
-        let line = match listing {
-            Some(_) => format!("{name} = {}{source}", brief(outcome)),
-            None => format!("{name} = {outcome}{source}"),
-        };
-        let kind =
-            if *outcome == Outcome::Written { ResultKind::Written } else { ResultKind::Answer };
-        self.feedback.answers.remember(cluster, line.clone());
-        self.show_line(line, kind);
-        if let Some(lines) = listing {
-            self.show_result(name, Ok(lines));
-        }
+        let source = is_simulated.then_some(self.timeline.switches);
+        self.feedback.answered += 1;
+        self.tell(Notice::Answer(AnswerNotice { name, result, source, remark }));
     }
 
     /// Says what has become of the commands of the displayed cluster whose outcome was unknown.
@@ -237,17 +183,4 @@ fn begins_process(event: &ClusterEvent, view: &View) -> bool {
     let ClusterEvent::Step(step) = event else { return false };
     matches!(step.input, StepInput::Show(_) | StepInput::Load(_))
         || view.replicas.get(step.replica.index()).is_none_or(|replica| replica.steps == 0)
-}
-
-/// Returns a line for each entry of a list that is too long for one line.
-fn listing(outcome: &Outcome) -> Option<Vec<String>> {
-    let Outcome::Listed(page) = outcome else { return None };
-    let entries = page
-        .entries
-        .iter()
-        .map(|(key, value)| format!("{} = {}", text(key.as_bytes()), text(value)));
-    let next = page
-        .continues_after()
-        .map(|key| format!("the list continues after {}", text(key.as_bytes())));
-    (page.entries.len() > ENTRIES_SHOWN).then(|| entries.chain(next).collect())
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::context::actions::schedule_search::already_met;
 use crate::context::jobs::BranchAdvance;
+use crate::context::jobs::Job;
 use crate::context::run_until::RunUntil;
 use crate::context::{Context, Severity};
 use epaxos_core::control::request::ScriptResult;
@@ -14,26 +15,24 @@ use epaxos_core::timeline::goal::Goal;
 
 impl Context {
     /// Executes `until`.
-    pub(crate) fn execute_until(&mut self, goal: Goal) -> Result<(), String> {
-        self.check_no_challenge()?;
+    pub(crate) fn execute_until(&mut self, goal: Goal) {
         if let Some(message) = already_met(&goal, self.view(), self.checks()) {
             self.notify(message, Severity::Plain);
-            return Ok(());
+            return;
         }
         if !self.showing().is_live() {
             self.derived.subject.is_held = false;
             self.continue_advance(BranchAdvance {
                 title: format!("until {goal}"),
                 output: Vec::new(),
-                message_before: self.feedback.message.clone(),
+                answered_before: self.feedback.answered,
                 goal: Some(goal),
                 delayed: true,
                 deadline: None,
             });
-            return Ok(());
+            return;
         }
         self.start_until(goal);
-        Ok(())
     }
 
     /// Runs the live cluster. Sets a breakpoint if one can express the goal; otherwise the screen
@@ -56,7 +55,7 @@ impl Context {
         let count = if goal.is_breakpoint() { StepCount::All } else { StepCount::Some(1) };
         let is_paused = self.view().conditions.paused;
         let step = if is_paused { self.request_live(ScriptCommand::Step(count)) } else { None };
-        self.jobs.until = Some(RunUntil {
+        self.jobs.start(Job::Until(RunUntil {
             goal,
             unbreak,
             last_hit: self.view().breakpoint_hit.clone(),
@@ -64,33 +63,20 @@ impl Context {
             violations: self.checks().violations().len(),
             step,
             idle_at: None,
-        });
-    }
-
-    /// Whether the live cluster runs until a goal.
-    pub(crate) fn awaits_goal(&self) -> bool {
-        self.jobs.until.is_some()
+        }));
     }
 
     /// Ends a run that has taken too long for a front end in which nobody can cancel it.
     pub(crate) fn give_up_goal(&mut self, waited: Duration) {
-        let Some(until) = &self.jobs.until else { return };
+        let Some(until) = self.jobs.until() else { return };
         let message = format!("{} was not reached within {}", until.goal, time_word(waited));
         self.end_until();
         self.notify(message, Severity::Bad);
     }
 
-    /// Ends the run, and removes its breakpoint.
-    pub(super) fn end_until(&mut self) {
-        let unbreak = self.jobs.until.take().and_then(|until| until.unbreak);
-        if let Some(unbreak) = unbreak {
-            self.request_live(unbreak);
-        }
-    }
-
     /// Checks the new log entries of the live cluster for the goal.
     pub(super) fn check_until(&mut self) {
-        let Some(until) = self.jobs.until.clone() else { return };
+        let Some(until) = self.jobs.until().cloned() else { return };
         let view = &self.timeline.live_or_shown().view;
         let checks = &self.timeline.live_or_shown().checks;
         if view.breakpoint_hit != until.last_hit {
@@ -109,7 +95,7 @@ impl Context {
         } else {
             until.goal.already(view).filter(|at| *at >= until.checked)
         };
-        if let Some(now) = &mut self.jobs.until {
+        if let Some(now) = self.jobs.until_mut() {
             now.checked = len;
         }
         let Some(at) = met_at else { return };
@@ -124,19 +110,18 @@ impl Context {
     /// Processes the result of a step request of the run. Returns false if the request has another
     /// origin or the run has ended.
     pub(super) fn continue_until(&mut self, request: u64, output: &ScriptResult) -> bool {
-        let Some(until) = self.jobs.until.as_mut().filter(|until| until.step == Some(request))
-        else {
+        let Some(until) = self.jobs.until_mut().filter(|until| until.step == Some(request)) else {
             return false;
         };
         until.step = None;
         let (goal, stepped) = (until.goal.clone(), !until.goal.is_breakpoint() && output.is_ok());
         self.check_until();
-        if self.jobs.until.is_none() {
+        if self.jobs.until().is_none() {
             return false;
         }
         if stepped {
             let step = self.request_live(ScriptCommand::Step(StepCount::Some(1)));
-            if let Some(until) = &mut self.jobs.until {
+            if let Some(until) = self.jobs.until_mut() {
                 until.step = step;
             }
         } else {
@@ -150,7 +135,7 @@ impl Context {
     /// Ends the run if the cluster is idle without reaching the goal: no message can move, no timer,
     /// command or load is pending, and the last tick found the same.
     pub(crate) fn check_until_idle(&mut self) {
-        let Some(until) = &self.jobs.until else { return };
+        let Some(until) = self.jobs.until() else { return };
         let view = &self.timeline.live_or_shown().view;
         let held_by_rule = |held: Option<HeldBy>| held == Some(HeldBy::Rule);
         let can_move = view.in_flight.iter().any(|flight| !held_by_rule(flight.held))
@@ -159,7 +144,7 @@ impl Context {
         let is_idle = !view.conditions.paused && !can_move && self.timeline.is_idle();
         let idle_at = is_idle.then(|| view.log.len());
         let goal = (idle_at.is_some() && until.idle_at == idle_at).then(|| until.goal.to_string());
-        if let Some(until) = &mut self.jobs.until {
+        if let Some(until) = self.jobs.until_mut() {
             until.idle_at = idle_at;
         }
         let Some(goal) = goal else { return };

@@ -1,13 +1,10 @@
 //! Searches for a schedule from the displayed position.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-
 use crate::context::checks::Checks;
-use crate::context::schedule_search::ActiveSearch;
+use crate::context::jobs::SearchStart;
+use crate::context::task::Work;
 use crate::context::{Context, Severity};
-use crate::effect::UiEffect;
-use crate::shell::timeline_command::TimelineCommand;
+use crate::shell::action::Action;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
@@ -17,78 +14,45 @@ use epaxos_protocol::rules::removed::RemovedRule;
 
 impl Context {
     /// Starts the search for a schedule that reaches a goal.
-    pub(super) fn find(&mut self, goal: Goal) -> Result<(), String> {
-        self.check_no_challenge()?;
+    pub(crate) fn find(&mut self, goal: Goal) -> Result<(), String> {
         self.timeline.run_tree.check_reproducible()?;
         if RemovedRule::of(self.view().config.options.rules).is_some() {
             return Err("find cannot search a run with a rule off".to_owned());
         }
-        if let Some(search) = &self.jobs.search {
+        if let Some(search) = self.jobs.search() {
             return Err(format!("a search for {} is still running; cancel stops it", search.goal));
         }
         let from = self.timeline.position();
         let (branch, at) = from;
-        let live = self.showing().is_live();
-        if live && let Some(ended) = self.timeline.run_tree.main().ended {
+        let is_live = self.showing().is_live();
+        if is_live && let Some(ended) = self.timeline.run_tree.main().ended {
             return Err(format!("a search cannot start here: {ended}"));
         }
         if let Some(message) = already_met(&goal, self.view(), self.checks()) {
             self.notify(message, Severity::Plain);
             return Ok(());
         }
-        if self.seek_first(branch, at, &TimelineCommand::Find(goal.clone())) {
+        if self.seek_first(branch, at, Action::Find(goal.clone())) {
             return Ok(());
         }
         let as_text = as_text(&goal);
         self.notify(with_advice(format!("searching for {goal}{as_text}"), &goal), Severity::Plain);
-        self.jobs.search = Some(ActiveSearch { goal, from, live, cancelled: Arc::default() });
-        self.feedback.effects.push(UiEffect::Find);
+        let cluster = self.timeline.run_tree.at(branch, at).map_err(|error| error.to_string())?;
+        let work = Work::Search(Box::new(ScheduleSearch::new(&cluster, goal.clone())));
+        self.start_task(
+            format!("searching for {goal}"),
+            work,
+            Some(SearchStart { goal, from, is_live }),
+        );
         Ok(())
     }
 
-    /// Creates the search, to run it outside the screen.
-    pub fn prepare_search(&mut self) -> Result<(ScheduleSearch, Arc<AtomicBool>), String> {
-        let search = self.jobs.search.clone().ok_or("no search is running")?;
-        let (branch, at) = search.from;
-        let from = self.timeline.run_tree.at(branch, at).map_err(|error| error.to_string())?;
-        Ok((ScheduleSearch::new(&from, search.goal), search.cancelled))
-    }
-
-    /// Cancels the search, if there is one, and returns its goal.
-    pub fn cancel_search(&mut self) -> Option<Goal> {
-        let search = self.jobs.search.take()?;
-        search.cancelled.store(true, Ordering::Relaxed);
-        Some(search.goal)
-    }
-
-    /// Processes the result of a search, unless the search was cancelled. `is_user_busy` says whether a
-    /// switch to another branch would disturb the user: while typing, or while a window is open.
-    pub(crate) fn finish_search(
-        &mut self,
-        cancelled: &Arc<AtomicBool>,
-        outcome: Result<SearchOutcome, String>,
-        is_user_busy: bool,
-    ) {
-        let is_this = |search: &ActiveSearch| Arc::ptr_eq(&search.cancelled, cancelled);
-        if !self.jobs.search.as_ref().is_some_and(is_this) {
-            return;
-        }
-        match outcome {
-            Ok(outcome) => self.show_search_result(outcome, is_user_busy),
-            Err(sentence) => {
-                self.jobs.search = None;
-                self.notify(sentence, Severity::Bad);
-            }
-        }
-    }
-
     /// Creates a branch with the result, and shows it unless that would disturb the user.
-    fn show_search_result(&mut self, outcome: SearchOutcome, is_user_busy: bool) {
-        let Some(search) = self.jobs.search.take() else { return };
+    pub(super) fn show_search_result(&mut self, search: SearchStart, outcome: SearchOutcome) {
         let is_live = self.showing().is_live();
-        let moved = self.timeline.position() != search.from || is_live != search.live;
-        let disturbs = is_user_busy || moved;
-        let ActiveSearch { goal, from: (from, at), .. } = search;
+        let moved = self.timeline.position() != search.from || is_live != search.is_live;
+        let disturbs = self.surface.is_user_busy || moved;
+        let SearchStart { goal, from: (from, at), .. } = search;
         let SearchOutcome::Run { steps, shortest, wrong } = outcome else {
             let message = format!("no schedule found for {goal}: the search has reached its limit");
             return self.notify(with_advice(message, &goal), Severity::Bad);

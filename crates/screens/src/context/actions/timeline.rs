@@ -3,6 +3,7 @@
 
 use crate::context::following::Following;
 use crate::context::jobs::AfterSeek;
+use crate::context::notice::Notice;
 use crate::context::observed::Origin;
 use crate::context::player::Ahead;
 use crate::context::replay::{Covered, Replay};
@@ -10,13 +11,14 @@ use crate::context::selection::Selection;
 use crate::context::timers::Timers;
 use crate::context::{Context, Navigation, Severity};
 use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
 
 impl Context {
     /// Replaces the live cluster by a recorded run, and shows its end.
-    pub fn open_recording(&mut self, run_tree: RunTree) {
+    pub(crate) fn open_recording(&mut self, run_tree: RunTree) {
         self.timeline.run_tree = run_tree;
         if let Err(sentence) = self.jump(BranchId::MAIN, u64::MAX) {
             self.notify(sentence, Severity::Bad);
@@ -70,7 +72,7 @@ impl Context {
 
     /// Shows a simulated cluster at a position.
     pub(crate) fn show_replay(&mut self, branch: BranchId, at: u64, cluster: SimulatedCluster) {
-        self.stop_job();
+        self.stop_replay();
         if self.showing().is_live() {
             let last_hit = self.view().breakpoint_hit.clone();
             self.timeline.covered = Some(Covered { selection: self.selection.clone(), last_hit });
@@ -107,7 +109,7 @@ impl Context {
 
     /// Shows the live cluster.
     pub(super) fn show_live(&mut self) {
-        self.stop_job();
+        self.stop_replay();
         let Some(live) = self.timeline.covered.take() else { return };
         self.timeline.leave_replay(self.is_at_open_end());
         self.after_switch();
@@ -167,7 +169,7 @@ impl Context {
     }
 
     /// Goes to a position, and describes its last step.
-    pub fn go_to_and_report(&mut self, branch: BranchId, at: u64) {
+    pub(crate) fn go_to_and_report(&mut self, branch: BranchId, at: u64) {
         let result = self.go_to(branch, at);
         self.report_position(result);
     }
@@ -190,7 +192,7 @@ impl Context {
             return self.notify(sentence, Severity::Bad);
         }
         // A running job shows its own progress.
-        if self.has_job() {
+        if self.is_replaying() {
             return;
         }
         if self.showing().is_live() {
@@ -201,12 +203,40 @@ impl Context {
         let sentence = at.checked_sub(1).and_then(|last| self.view().log.get(last));
         let sentence = sentence.map(|entry| epaxos_core::explain::sentence(self.view(), entry));
         let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
-        self.notify(sentence, Severity::Plain);
+        self.tell(Notice::Position(sentence));
         // The narration has this sentence already.
         self.feedback
             .message
             .take_if(|_| self.settings.presenting || self.course.challenge.is_some());
         self.navigate(Navigation::LastStep);
+    }
+
+    /// Moves along the recorded steps. A held key stops at their end.
+    pub(super) fn skip_steps(&mut self, count: u64) {
+        let (branch, at) = self.timeline.position();
+        self.go_to_and_report(branch, at.saturating_add(count));
+        let is_open_end =
+            self.has_real_time() && matches!(self.ahead(), Ahead::Time | Ahead::Deliveries);
+        self.playback.reached_end = (self.showing().is_live() || is_open_end).then_some(true);
+    }
+
+    /// Replaces the displayed cluster by one without events and without a live run. Keeps the settings and the lessons.
+    pub(crate) fn open_cluster(&mut self, config: ClusterConfig) {
+        self.stop_replay();
+        let config = ClusterConfig { endpoints: Vec::new(), ..config };
+        let mut fresh = Context::new(self.kind, config.clone(), self.settings.clone());
+        (fresh.surface.area, fresh.clock, fresh.way_back) =
+            (self.surface.area, self.clock, self.way_back);
+        fresh.timeline.switches = self.timeline.switches + 1;
+        fresh.feedback.effects = std::mem::take(&mut self.feedback.effects);
+        fresh.feedback.revision = self.feedback.revision + 1;
+        fresh.feedback.unprinted = std::mem::take(&mut self.feedback.unprinted);
+        fresh.course.lessons = self.course.lessons.take();
+        self.cancel_search();
+        fresh.jobs = std::mem::take(&mut self.jobs);
+        fresh.open_recording(RunTree::new(config));
+        *self = fresh;
+        self.navigate(Navigation::NewCluster);
     }
 }
 

@@ -1,27 +1,59 @@
 //! Executes the commands that the user types at the prompt, as far as they concern the shared state.
 
+use crate::context::actions::checking::Obstacle;
 use crate::context::{Context, Navigation, Severity};
 use crate::shell::glossary;
+use crate::shell::help;
+use crate::shell::line::Line;
+use crate::shell::row::Row;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
-    /// Executes a typed script command.
-    pub(crate) fn execute_typed(&mut self, command: ScriptCommand) {
-        if let ScriptCommand::Inspect(Inspection::Why(question)) = command {
-            self.feedback.message = None;
-            if let Some(&id) = question.instances().first()
-                && self.view().best_known(id).is_some()
-            {
-                self.selection.select_for_answer(Some(id));
+    /// Executes a script command of the user.
+    pub(crate) fn execute_script(&mut self, command: ScriptCommand) -> Result<(), String> {
+        self.feedback.clear_message();
+        match command {
+            // Without a screen, the cluster prints the answer.
+            ScriptCommand::Inspect(Inspection::Why(question)) if self.front_end().has_screen() => {
+                if let Some(&id) = question.instances().first()
+                    && self.view().best_known(id).is_some()
+                {
+                    self.selection.select_for_answer(Some(id));
+                }
+                self.ask(question);
             }
-            self.ask(question);
-            return;
+            // The help includes the commands of the monitor, which the cluster does not know.
+            ScriptCommand::Inspect(Inspection::Help(name)) => {
+                self.show_help(&name.unwrap_or_default())?
+            }
+            command => {
+                self.playback.on &= !matches!(command, ScriptCommand::Step(_));
+                self.submit(command);
+            }
         }
-        self.feedback.message = None;
-        // As its key does, a step ends the playback.
-        self.playback.on &= !matches!(command, ScriptCommand::Step(_));
-        self.submit(command);
+        Ok(())
+    }
+
+    /// Shows the main commands, or explains a command, a topic or a term.
+    pub(crate) fn show_help(&mut self, name: &str) -> Result<(), String> {
+        let front = self.front_end();
+        let applies = |row: &'static Row| match self.check(&Line::sample(row)) {
+            Ok(()) => true,
+            // A later state may allow it.
+            Err(Obstacle::NoEffect) => !self.is_read_only() || !row.is_script(),
+            Err(Obstacle::Refused(_)) => false,
+        };
+        let lines = match name {
+            "" if self.challenge_in_force().is_some() => {
+                help::overview(help::IN_CHALLENGE, front, applies)
+            }
+            "" => help::overview(help::ESSENTIALS, front, applies),
+            name => help::about(name, front, &self.settings.keys)?,
+        };
+        self.feedback.clear_message();
+        self.show_result(format!("help {name}").trim_end().to_owned(), Ok(lines));
+        Ok(())
     }
 
     /// Explains a word of the glossary.

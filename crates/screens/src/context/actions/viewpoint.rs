@@ -1,6 +1,7 @@
 //! What the user looks at, so that the monitor can take back a key that was meant as a letter.
 
 use crate::context::Context;
+use crate::context::course::list::Lessons;
 use crate::context::selection::Selection;
 use epaxos_core::timeline::tree::BranchId;
 
@@ -11,15 +12,25 @@ pub(crate) struct Viewpoint {
     selection: Selection,
     /// Whether time passes there.
     runs: bool,
+    lessons: Option<Lessons>,
 }
 
 impl Context {
     pub(crate) fn viewpoint(&self) -> Viewpoint {
         let position = (!self.showing().is_live()).then(|| self.timeline.position());
-        Viewpoint { position, selection: self.selection.clone(), runs: !self.stands_still() }
+        Viewpoint {
+            position,
+            selection: self.selection.clone(),
+            runs: !self.stands_still(),
+            lessons: self.course.lessons.clone(),
+        }
     }
 
-    pub(crate) fn return_to(&mut self, Viewpoint { position, selection, runs }: Viewpoint) {
+    pub(crate) fn return_to(
+        &mut self,
+        Viewpoint { position, selection, runs, lessons }: Viewpoint,
+    ) {
+        self.restore_lessons(lessons);
         match position {
             None => self.show_live(),
             Some(position) if position == self.timeline.position() => {}
@@ -30,7 +41,21 @@ impl Context {
         if runs && self.stands_still() {
             self.start_branch_clock();
         }
-        self.feedback.message = None;
+        self.feedback.clear_message();
         self.selection = selection;
+    }
+
+    /// Returns to an earlier state of the same lesson. Its branch keeps the steps of a later page.
+    fn restore_lessons(&mut self, mut before: Option<Lessons>) {
+        let earlier_page = before.as_ref().and_then(Lessons::shown).map(|active| active.page);
+        if let Some((then, now)) = earlier_page.zip(self.lesson().map(|active| active.page))
+            && then != now
+        {
+            self.show_page(then);
+            if let Some((earlier, later)) = before.as_mut().zip(self.course.lessons.take()) {
+                earlier.active = later.active;
+            }
+        }
+        self.course.lessons = before;
     }
 }

@@ -42,15 +42,13 @@ impl Card<'_> {
             let attempt = self.attempts.of(cx.view(), self.id, id);
             lines = match attempt {
                 // A learner does not know the initials of the rounds yet.
-                Some(attempt) if cx.settings.has_lessons && rows < 2 => {
-                    match attempt.rounds.last() {
-                        Some(round) if !instance.phase.is_committed() => {
-                            let margin = if columns < 15 { "" } else { " " };
-                            vec![self.votes(round, format!("{margin}{} ", round.request), false)]
-                        }
-                        _ => vec![phase(id, instance, columns, cx)],
+                Some(attempt) if cx.kind.is_course() && rows < 2 => match attempt.rounds.last() {
+                    Some(round) if !instance.phase.is_committed() => {
+                        let margin = if columns < 15 { "" } else { " " };
+                        vec![self.votes(round, format!("{margin}{} ", round.request), false)]
                     }
-                }
+                    _ => vec![phase(id, instance, columns, cx)],
+                },
                 Some(attempt) => self.quorums(attempt, columns, rows.max(1)),
                 None => vec![phase(id, instance, columns, cx)],
             };

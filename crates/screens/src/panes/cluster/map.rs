@@ -27,7 +27,7 @@ impl Map {
         let cells = |size: &Size| usize::from(size.width * size.height) * places.len();
         let is_wide = area.width >= TIGHT_WIDTH_MIN;
         // A lesson is about the messages and what they change, so it takes small boxes and long links.
-        let is_taught = cx.settings.has_lessons;
+        let is_taught = cx.kind.is_course();
         let is_airy = |size: &&Size| {
             let is_tall = usize::from(size.height) * places.len().min(5) > usize::from(area.height);
             if is_taught && size.height > 2 {

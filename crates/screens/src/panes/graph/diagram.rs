@@ -7,7 +7,6 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::Line;
 
-use crate::command::{Movement, UiCommand};
 use crate::context::following::Following;
 use crate::context::{Context, Severity};
 use crate::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
@@ -19,6 +18,8 @@ use crate::graph::vectors::replace_edges;
 use crate::offer::Offer;
 use crate::pane::Placement;
 use crate::panes::graph::border;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use epaxos_protocol::id::InstanceId;
 
@@ -157,7 +158,7 @@ impl GraphDiagram {
         let room = room_for_remark(place, cx, &title, is_held);
         let label = if picture.is_ring() { "lanes" } else { "ring" };
         let is_offered = place.framed && self.has_component(cx);
-        let offer = is_offered.then(|| cx.offer_in_pane(true, UiCommand::Open, label));
+        let offer = is_offered.then(|| cx.offer_in_pane(true, PaneKey::Open, label));
         let remark = border::remark(&picture, offer.as_ref().map(Offer::text), room);
         framed_view(frame, place, cx, [&title, &remark], is_held);
         offers::mark_in_title(frame, place.area, offer, cx);

@@ -5,7 +5,6 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::{take_bottom, take_top};
-use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::challenge::{ActiveChallenge, fewest_moves, verdict};
 use crate::context::key_route::KeyHolder;
@@ -14,6 +13,13 @@ use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
 use crate::panes::lesson::page::HAND_IN;
 use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::PastAction;
+use crate::shell::action::PlayerAction;
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
 use crate::text;
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::attempt::{Attempt, Ending, PossibleMove};
@@ -80,7 +86,7 @@ pub(super) fn render(
     let page = ChallengePage::of(active, cx, place.rows(0).width.into());
     let shown = page.text_rows(place.height(0)).min(page.text.len());
     let scroll = |label: &str, to| {
-        Offer::new(label, Vec::new(), OfferAction::ExecuteInPane(UiCommand::Go(to)))
+        Offer::new(label, Vec::new(), OfferAction::ExecuteInPane(PaneKey::Go(to).into()))
     };
     let more = match () {
         () if offset + shown < page.text.len() => Some(scroll("↓ more", Movement::PageDown)),
@@ -274,28 +280,27 @@ fn labelled(label: &str, items: Vec<Span>, cx: &Context, columns: usize) -> Vec<
 
 /// Returns what the user can do besides single moves.
 fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
-    use UiCommand::{Back, Lessons, NextPart, Start, Step, StepAll, StepBack};
-    let onward = (NextPart, active.onward().label());
-    let again = (Start, "start again");
-    let rest = (StepAll, "deliver all");
+    let onward = (CourseAction::Next.into(), active.onward().label());
+    let again = (PastAction::Start.into(), "start again");
+    let rest = (Action::STEP_ALL, "deliver all");
     let commands = if active.shows_own_moves() {
-        vec![onward, (StepBack, "undo"), again, rest]
+        vec![onward, (PastAction::StepBack.into(), "undo"), again, rest]
     } else if cx.has_next_step() {
-        vec![(Step, "next move"), again]
+        vec![(PlayerAction::Step.into(), "next move"), again]
     } else if active.rescue.is_some() && !cx.view().in_flight.is_empty() {
         vec![rest, onward, again]
     } else {
         vec![onward, again]
     };
     let has_keys = cx.surface.key_route.holder == KeyHolder::Panes;
-    let offer = |(command, label): (UiCommand, &str)| {
+    let offer = |(command, label): (Action, &str)| {
+        // The prompt knows these labels, so a click shows them as what to type.
+        let is_word = matches!(command, Action::Course(_) | Action::Past(_));
         let keyed = cx.offer(command, label);
         let keys = if has_keys { keyed.keys } else { Vec::new() };
-        // The prompt knows these labels, so a click shows them as what to type.
-        let is_word = matches!(command, NextPart | StepBack | Start);
         Offer::new(label, keys, if is_word { Offer::line(label).action } else { keyed.action })
     };
-    let possible = commands.into_iter().filter(|(command, _)| !cx.challenge_excludes(*command));
+    let possible = commands.into_iter().filter(|(command, _)| cx.allows(command));
     let mut own: Vec<Offer> = possible.map(offer).collect();
     if active.win().is_some_and(|won| !won.is_watched()) {
         if fewest_moves(active.challenge(), &cx.settings).is_some() {
@@ -305,7 +310,10 @@ fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
         let lesson = source.and_then(|source| find_lesson(source.lesson));
         own.extend(lesson.map(|index| Offer::line(&format!("lesson {}", index + 2))));
     }
-    own.push(Offer { action: OfferAction::Execute(Lessons), ..offer((Back, "lessons")) });
+    own.push(Offer {
+        action: OfferAction::Execute(CourseAction::List.into()),
+        ..offer((EditKey::Back.into(), "lessons"))
+    });
     own
 }
 

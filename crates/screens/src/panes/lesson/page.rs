@@ -8,17 +8,22 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::{split, take_bottom};
-use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::challenge::fewest_moves;
+use crate::context::course::active::ActiveLesson;
+use crate::context::course::list::{Lessons, ListRow, Listed};
 use crate::context::key_route::KeyHolder;
 use crate::draw::{draw_lines, framed, legend, markup, offers, row_of};
 use crate::glyphs;
 use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
-use crate::panes::lesson::active::ActiveLesson;
-use crate::panes::lesson::list::{Lessons, Listed, Row};
 use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::PlayerAction;
+use crate::shell::pane_key::Movement;
+use crate::shell::pane_key::PaneKey;
+use crate::shell::row::Row;
 use crate::text;
 use crate::text::cell;
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
@@ -97,16 +102,22 @@ impl Page {
 
 /// Offers the next page of the text.
 fn scroll(label: &str) -> Offer {
-    let action = OfferAction::ExecuteInPane(UiCommand::Go(Movement::PageDown));
+    let action = OfferAction::ExecuteInPane(PaneKey::Go(Movement::PageDown).into());
     Offer::new(format!("↓ {label}"), Vec::new(), action)
 }
 
 /// Draws the pane.
-pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx: &Context) {
+pub(super) fn render(
+    frame: &mut Frame,
+    place: Placement,
+    lessons: &Lessons,
+    offset: usize,
+    cx: &Context,
+) {
     let inside = place.rows(0);
     let mut page = of(lessons, cx, usize::from(inside.width));
     let height = usize::from(inside.height);
-    let below = page.scroll_end(height) > lessons.scroll.offset + height;
+    let below = page.scroll_end(height) > offset + height;
     let (title, remark) = match lessons.shown() {
         None => ("Lessons".to_owned(), contents(lessons)),
         Some(active) => (format!("Lesson {}", active.index + 1), standing(active)),
@@ -122,9 +133,9 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
     }
     if lessons.listing {
         let all = lessons.rows().len();
-        page.remove(all.min(lessons.scroll.offset + list_rows(place))..all);
+        page.remove(all.min(offset + list_rows(place))..all);
     }
-    page.crop(lessons.scroll.offset, height);
+    page.crop(offset, height);
     draw_lines(frame, rows, page.lines);
     let cells = |lines: Range<usize>| {
         rows.rows().take(lines.end).skip(lines.start).reduce(Rect::union).unwrap_or_default()
@@ -166,15 +177,15 @@ pub(super) fn blocks(lessons: &Lessons, active: &ActiveLesson, cx: &Context) -> 
 /// Returns the list for a web page, which has room for every summary.
 pub(super) fn list_blocks(lessons: &Lessons, cx: &Context) -> Vec<Block> {
     let title = if lessons.listed == Listed::All { "Lessons" } else { "Challenges" };
-    let item = |(place, row): (usize, Row)| {
+    let item = |(place, row): (usize, ListRow)| {
         let (number, title, score) = cells(cx, lessons, row);
         let line = match row {
-            Row::Lesson(_) => format!("learn {number}"),
-            Row::Challenge(index) => format!("challenge {}", lessons.challenges[index].name),
+            ListRow::Lesson(_) => format!("learn {number}"),
+            ListRow::Challenge(index) => format!("challenge {}", lessons.challenges[index].name),
         };
         let open = Offer::typed(format!("{number} {title}").trim(), [line]);
         let pieces = [
-            Piece::selectable(open, place == lessons.place.selected),
+            Piece::selectable(open, place == lessons.place),
             Piece::Text(score.unwrap_or_default(), cx.theme().good()),
             Piece::Text(markup::plain(about(lessons, row)), cx.theme().dim()),
         ];
@@ -243,7 +254,7 @@ fn hanging(sign: &str, words: &str, columns: usize, style: Style) -> Vec<Line<'s
 }
 
 /// Only this pane binds the commands of a lesson, so they have no keys while another one has the focus.
-fn offer(cx: &Context, command: UiCommand, label: &str) -> Offer {
+fn offer(cx: &Context, command: CourseAction, label: &str) -> Offer {
     cx.offer_in_pane(true, command, label)
 }
 
@@ -288,16 +299,16 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
     let (advice, on) = match active.question() {
         _ if !cx.showing().is_lesson() => {
             let advice = format!("You are on your own branch, {}.", cx.timeline.branch().name);
-            (advice, Some(offer(cx, UiCommand::NextPart, "back to the lesson")))
+            (advice, Some(offer(cx, CourseAction::Next, "back to the lesson")))
         }
         _ if cx.is_within_film() && !cx.playback.on => {
-            ("The step is paused.".to_owned(), Some(cx.offer(UiCommand::PauseOrRun, "play")))
+            ("The step is paused.".to_owned(), Some(cx.offer(PlayerAction::PauseOrRun, "play")))
         }
         Some((_, None)) => (how_to_answer(cx).to_owned(), None),
-        _ => (String::new(), Some(offer(cx, UiCommand::NextPart, "continue"))),
+        _ => (String::new(), Some(offer(cx, CourseAction::Next, "continue"))),
     };
     let has_previous = active.page > 0 && cx.showing().is_lesson();
-    let back = has_previous.then(|| offer(cx, UiCommand::PreviousPart, "back"));
+    let back = has_previous.then(|| offer(cx, CourseAction::Previous, "back"));
     let own: Vec<Offer> = on.into_iter().chain(back).collect();
     let sentence = format!("{advice}  {}", offers::joined(&own));
     page.lines.push(Line::default());
@@ -315,7 +326,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
 
 /// The letters answer only while this pane has the keys.
 fn how_to_answer(cx: &Context) -> &'static str {
-    match offer(cx, UiCommand::Answer(0), "").keys.len() {
+    match offer(cx, CourseAction::Answer(0), "").keys.len() {
         _ if cx.front_end().is_in_browser() => "Choose an answer.",
         1 => "Click a choice, or press its letter.",
         _ if cx.surface.key_route.holder == KeyHolder::EmptyPrompt => {
@@ -379,8 +390,8 @@ fn add_choices(
             format!("{mark} {letter}  ")
         };
         lines.extend(markup::rows(&sign, &choice.text, columns, style));
-        let answer = UiCommand::Answer(index);
-        if answered.is_none() && UiCommand::all().any(|it| it == answer) {
+        let answer = CourseAction::Answer(index);
+        if answered.is_none() && Row::meaning(&answer.clone().into()).is_some() {
             page.choices
                 .push((start..lines.len(), offer(cx, answer, &markup::plain(&choice.text))));
         }
@@ -416,7 +427,7 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
         (None, Some(next)) => (format!("{start} the next lesson"), format!(": {}", next.title)),
         (None, None) => (format!("{list} all lessons"), String::new()),
     };
-    let on = offer(cx, UiCommand::NextPart, &label);
+    let on = offer(cx, CourseAction::Next, &label);
     page.offer(&format!("{}{title}.", on.text()), vec![on], columns, theme.text());
     let mut name = |line: String, kind: &str, title: &str| {
         let open = Offer::line(&line);
@@ -437,20 +448,18 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
         name(format!("lesson {}", active.index + 2), "the next lesson", &next.title);
     }
     if let Some(way_back) = cx.way_back {
-        let home = cx.offer(UiCommand::Now, format!("{go} to {}", way_back.name()));
+        let home = cx.offer(Action::NOW, format!("{go} to {}", way_back.name()));
         page.offer(&format!("{}.", home.text()), vec![home], columns, theme.text());
     }
     page.lines.push(Line::default());
     page.lines.extend(results(cx, active, columns));
     let mut own = vec![
-        offer(cx, UiCommand::PreviousPart, "back"),
-        offer(cx, UiCommand::Lessons, "all lessons"),
+        offer(cx, CourseAction::Previous, "back"),
+        offer(cx, CourseAction::List, "all lessons"),
     ];
-    own.extend(
-        cx.front_end()
-            .is_in_browser()
-            .then(|| Offer::new("start again", Vec::new(), OfferAction::RestartLesson)),
-    );
+    own.extend(cx.front_end().is_in_browser().then(|| {
+        Offer::new("start again", Vec::new(), OfferAction::Execute(CourseAction::Again.into()))
+    }));
     page.offer(&offers::joined(&own), own, columns, theme.dim());
     page
 }
@@ -476,8 +485,8 @@ fn results(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'sta
 /// Returns the list of lessons, with a summary of the selected one.
 fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
     let theme = cx.theme();
-    let row = |(place, row): (usize, Row)| {
-        let selected = place == lessons.place.selected;
+    let row = |(place, row): (usize, ListRow)| {
+        let selected = place == lessons.place;
         let mark = if selected { glyphs::SELECTED } else { " " };
         let (number, title, score) = cells(cx, lessons, row);
         let spans: Vec<Span> = vec![
@@ -495,27 +504,27 @@ fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
     }
     lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
-    let start = offer(cx, UiCommand::NextPart, "starts it");
+    let start = offer(cx, CourseAction::Next, "starts it");
     page.offer(&start.text(), vec![start], columns, theme.dim());
     page
 }
 
-fn about(lessons: &Lessons, row: Row) -> &str {
+fn about(lessons: &Lessons, row: ListRow) -> &str {
     match row {
-        Row::Lesson(index) => &lessons.entries[index].lesson.about,
-        Row::Challenge(index) => &lessons.challenges[index].challenge.opening().about,
+        ListRow::Lesson(index) => &lessons.entries[index].lesson.about,
+        ListRow::Challenge(index) => &lessons.challenges[index].challenge.opening().about,
     }
 }
 
 /// Returns the number, the title and the score of a row in the list.
-fn cells(cx: &Context, lessons: &Lessons, row: Row) -> (String, String, Option<String>) {
+fn cells(cx: &Context, lessons: &Lessons, row: ListRow) -> (String, String, Option<String>) {
     match row {
-        Row::Lesson(index) => {
+        ListRow::Lesson(index) => {
             let entry = &lessons.entries[index];
             let score = entry.score.map(|score| format!("{score} of {}", entry.lesson.questions()));
             ((index + 1).to_string(), entry.lesson.title.clone(), score)
         }
-        Row::Challenge(index) => {
+        ListRow::Challenge(index) => {
             let challenge = &lessons.challenges[index].challenge;
             let best = fewest_moves(challenge, &cx.settings);
             let title = format!("◆ Challenge: {}", challenge.opening().title);

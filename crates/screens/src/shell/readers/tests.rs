@@ -1,10 +1,10 @@
 //! Tests of the actions that lines ask for, and of their errors.
 
 use super::*;
-use crate::command::UiCommand;
 use crate::ids::Screen;
 use crate::shell::exporting::{Export, ExportFormat};
 use crate::shell::line::Line;
+use crate::shell::pane_key::PaneKey;
 use crate::theme::Theme;
 use epaxos_core::export::Format;
 use epaxos_protocol::command::Operation;
@@ -21,7 +21,7 @@ fn error(line: &str) -> String {
 #[test]
 fn the_script_language_takes_precedence() {
     for line in ["step 3", "drop kind=Commit", "why R0.0", "wake R1", "hold", "release"] {
-        assert!(matches!(parsed(line), Action::Script(_)), "{line}");
+        assert!(matches!(parsed(line), Action::Cluster(_)), "{line}");
     }
     assert!(Line::parse("# nothing").unwrap().is_none());
     assert!(error("drop R0").contains("R0"));
@@ -35,17 +35,17 @@ fn commands_of_the_screen_read_their_arguments() {
         replace: false,
     };
     for (line, action) in [
-        ("screen space-time", Action::Key(UiCommand::Show(Screen::SpaceTime))),
-        ("show Graph", Action::Key(UiCommand::Show(Screen::Graph))),
-        ("observer R2", Action::Observe(Some(ReplicaId(2)))),
-        ("observer all", Action::Observe(None)),
-        ("theme contrast", Action::Theme(Theme::Contrast)),
-        ("filter  key:x  !Commit", Action::Filter("key:x !Commit".to_owned())),
-        ("filter", Action::Key(UiCommand::OpenFilter)),
-        ("q", Action::Key(UiCommand::Quit)),
-        ("QUIT", Action::Key(UiCommand::Quit)),
-        ("Drop", Action::Key(UiCommand::Drop)),
-        ("export", Action::Key(UiCommand::Export)),
+        ("screen space-time", Action::from(Action::Screen(ScreenAction::Show(Screen::SpaceTime)))),
+        ("show Graph", Action::from(Action::Screen(ScreenAction::Show(Screen::Graph)))),
+        ("observer R2", ScreenAction::Observe(Some(ReplicaId(2))).into()),
+        ("observer all", ScreenAction::Observe(None).into()),
+        ("theme contrast", ScreenAction::Theme(Theme::Contrast).into()),
+        ("filter  key:x  !Commit", ScreenAction::Filter("key:x !Commit".to_owned()).into()),
+        ("filter", Action::from(Action::Screen(ScreenAction::OpenFilter))),
+        ("q", Action::from(Action::Quit)),
+        ("QUIT", Action::from(Action::Quit)),
+        ("Drop", Action::from(Action::Pane(PaneKey::Drop))),
+        ("export", ScreenAction::DraftExport.into()),
         ("export mermaid 'my run.mmd'", Action::Export(export)),
     ] {
         assert_eq!(parsed(line), action, "{line}");
@@ -60,7 +60,7 @@ fn errors_name_the_problem_and_the_alternatives() {
          faults, checks"
     );
     assert_eq!(error("theme"), "theme needs a name; use dark, light, mono, contrast");
-    assert_eq!(error("walk 3"), "walk takes no arguments; remove \"3\"");
+    assert_eq!(error("full 3"), "full takes no arguments; remove \"3\"");
     assert!(error("observer moon").contains("moon"));
     assert!(error("nonsense").contains("unknown command 'nonsense'"));
     let format = error("export png");
@@ -71,7 +71,7 @@ fn errors_name_the_problem_and_the_alternatives() {
 
 #[test]
 fn commands_of_time_travel_read_their_arguments() {
-    use TimelineCommand::{Bookmark, GoTo, WhatIf};
+    use PastAction::{Bookmark, GoTo, WhatIf};
     let put = vec![Operation::put("x", "2")];
     let changed = StepChange::Propose(put.clone());
     for (line, command) in [
@@ -83,7 +83,7 @@ fn commands_of_time_travel_read_their_arguments() {
         ("what-if add 'put x 2' @R1", WhatIf(None, StepChange::Add(ReplicaId(1), put), None)),
         ("what-if crash R2", WhatIf(None, StepChange::Crash(Some(ReplicaId(2))), None)),
     ] {
-        assert_eq!(parsed(line), Action::Time(command), "{line}");
+        assert_eq!(parsed(line), Action::Past(command), "{line}");
     }
 }
 

@@ -10,13 +10,15 @@ use std::time::Duration;
 use epaxos_core::control::request::Report;
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::{Cluster, ClusterConfig, ScriptCommand, Session, SimulatedCluster};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::MessageKind;
+use epaxos_screens::FrontEnd;
 use epaxos_screens::PlainMonitor;
+use epaxos_screens::app::App;
+use epaxos_screens::app::Mode;
 use epaxos_screens::screen_event::ScreenEvent;
 use fastrand::Rng;
 
@@ -124,7 +126,7 @@ impl TimedRun {
     }
 
     fn report(&mut self) {
-        self.user.app.context.clock = Some(Duration::from_micros(self.now) + self.paused_for);
+        self.user.cx().clock = Some(Duration::from_micros(self.now) + self.paused_for);
         let reports = self.cluster.take_events().into_iter().map(Report::Event).collect();
         self.user.app.update(ScreenEvent::Reports(reports));
     }
@@ -540,18 +542,20 @@ fn check_run(seed: u64, rounds: usize) -> (Recount, usize) {
     }
     let count = recount(&run);
     let position = random.usize(earlier - 1..run.steps.len());
-    run.user.app.context.go_to_and_report(BranchId::MAIN, position as u64);
+    run.user.go_to(position as u64);
     run.user.send(ScreenEvent::ContinueJob);
     // A long sentence about the step would cover the lower edge.
-    run.user.app.context.feedback.message = None;
+    run.user.cx().feedback.message = None;
     check(&run, run.steps[position - 1]);
 
     let stand_in = User::new((80, 24)).app;
-    let mut monitor = PlainMonitor::for_pipe(std::mem::replace(&mut run.user.app, stand_in));
+    let mut model = std::mem::replace(&mut run.user.app, stand_in).into_monitor();
+    model.settings_mut().front_end = FrontEnd::Pipe;
+    let mut monitor = PlainMonitor::new(model);
     monitor.enter(Some("now"));
     monitor.enter(Some("metrics"));
     let text = monitor.take_lines().join("\n");
-    run.user.app = monitor.finish().0;
+    run.user.app = App::of(monitor.finish().0, Mode::Normal);
     check_figures(&run, &text, &count, run.now);
     check_stalls(&text, &count, run.now);
     (count, obstacles)

@@ -9,7 +9,9 @@ use epaxos_core::observe::cluster_event::{
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::time::Time;
+use epaxos_screens::action::ScreenAction;
 use epaxos_screens::ids::PaneId;
+use epaxos_screens::screen_event::ScreenEvent;
 
 use super::{Dashboard, after, assert_shows, report};
 use crate::random_run::RandomRun;
@@ -179,7 +181,7 @@ fn the_past_has_its_own_rates_in_every_pane() {
     viewer.enter("metrics");
     let answers =
         viewer.user.view().total().proposals - viewer.user.view().series.waiting().unwrap();
-    viewer.enter("next-pane");
+    viewer.user.send(ScreenEvent::Execute(ScreenAction::FocusNext.into()));
     assert_shows(&viewer.user, &[&format!("answer latency {answers} commands")]);
     assert!(!viewer.user.text().contains("0/s "), "{}", viewer.user.text());
 }
@@ -188,7 +190,7 @@ fn the_past_has_its_own_rates_in_every_pane() {
 fn attached(is_excerpt: bool) -> User {
     let cluster = ScriptedCluster::after(&["hold kind=PreAccept", "put x 1", "sleep 5s"]);
     let mut user = after(ClusterConfig::new(5), &[], SMALL);
-    user.app.context.view_mut().series.expect_new_clock();
+    user.cx().view_mut().series.expect_new_clock();
     let replica = ReplicaId(0);
     let host = cluster.simulated.host(replica);
     let shown = if is_excerpt {

@@ -1,21 +1,18 @@
 //! The links of a web page: the place that the visitor is at, and a run within its lesson.
 
-use std::collections::BTreeMap;
-
-use crate::app::App;
-use crate::context::LessonProgress;
-use crate::panes::lesson::Listed;
+use crate::context::course::list::Listed;
+use crate::monitor::Monitor;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::timeline::link::{self, LinkedLesson};
 use epaxos_core::timeline::opened_run::OpenedRun;
 
-impl App {
+impl Monitor {
     /// Returns the end of a link to the demo, the list, the lesson or the cluster on the screen.
     pub fn place(&self) -> String {
         if let Some(lesson) = self.linked_lesson() {
             return format!("#lesson={}", lesson.name);
         }
-        let place = match self.screens.panes.lesson.listed() {
+        let place = match self.context.course.listed() {
             Some(Listed::All) => "#lessons",
             Some(Listed::Challenges) => "#challenges",
             None if self.context.is_in_demo() => "",
@@ -26,7 +23,7 @@ impl App {
 
     /// Returns the end of a link to the step on the screen.
     pub fn link(&self) -> Result<String, String> {
-        if self.screens.panes.lesson.listed().is_some() {
+        if self.context.course.listed().is_some() {
             return Ok(self.place());
         }
         let cx = &self.context;
@@ -46,11 +43,11 @@ impl App {
     /// Whether the screen shows the user's own steps in a lesson or a challenge.
     pub fn shows_own_steps(&self) -> bool {
         let cx = &self.context;
-        match self.screens.panes.lesson.shown_challenge(cx) {
+        match cx.course.shown_challenge() {
             Some(active) => {
                 active.shows_own_moves() && cx.timeline.position().1 > active.first_move()
             }
-            None => self.screens.lesson().is_some() && !cx.showing().is_lesson(),
+            None => self.context.lesson().is_some() && !cx.showing().is_lesson(),
         }
     }
 
@@ -58,46 +55,32 @@ impl App {
         if let Some(name) = self.shown_challenge() {
             return Some(LinkedLesson::new(name.to_owned(), None));
         }
-        let active = self.screens.panes.lesson.shown_lesson()?;
+        let active = self.context.lesson()?;
         let own = active.index.checked_sub(BUILT_IN.len());
         let own = own.and_then(|index| self.context.settings.own_lessons.get(index));
         let name = own.map_or_else(|| (active.index + 1).to_string(), |(name, _)| name.clone());
         Some(LinkedLesson::new(name, Some(active.page + 1)))
     }
 
-    /// Lists the challenges without the lessons.
-    pub fn list_challenges(&mut self) {
-        self.learn(None);
-        self.screens.panes.lesson.hide_lessons();
-    }
-
     /// Opens the lesson or the challenge of a link. Returns false if the monitor has no such one.
     pub fn open_linked(&mut self, linked: &LinkedLesson) -> bool {
         if let Some(index) = self.context.settings.find_lesson(&linked.name) {
             self.learn(Some(index));
-            if let Some(step) = linked.step {
-                self.screens.panes.lesson.go_to_step(step, &mut self.context);
+            if let Some((step, active)) = linked.step.zip(self.context.lesson()) {
+                // It stops before the summary, which would record a score.
+                let page = step.min(active.lesson.steps.len()).saturating_sub(1);
+                self.context.play_page(page);
             }
-        } else if self.find_challenge(&linked.name).is_some() {
+        } else if self.context.settings.find_challenge(&linked.name).is_some() {
             self.take_challenge(&linked.name);
         } else {
             return false;
         }
-        self.settle();
         true
     }
 
     /// Shows a run as a branch of the open lesson or challenge. Returns false if it has another cluster.
     pub fn follow_run(&mut self, run: &OpenedRun) -> bool {
         self.context.show_received(&run.recorded.run_tree, run.at)
-    }
-
-    /// Takes over the progress that another monitor has stored, also in the open lesson.
-    pub fn adopt_progress(&mut self, progress: BTreeMap<String, LessonProgress>) {
-        self.context.settings.lessons = progress;
-        let hidden = self.hidden.iter_mut().map(|side| &mut side.screens);
-        for screens in hidden.chain([&mut self.screens]) {
-            screens.panes.lesson.adopt_progress(&self.context.settings);
-        }
     }
 }

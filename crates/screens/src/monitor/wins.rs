@@ -2,10 +2,10 @@
 
 use std::mem;
 
-use crate::app::App;
 use crate::context::Severity;
 use crate::context::challenge::progress_key;
 use crate::effect::UiEffect;
+use crate::monitor::Monitor;
 use crate::wins::{Win, Wins};
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::observe::count::counted;
@@ -13,7 +13,7 @@ use epaxos_core::timeline::branch_format::token;
 use epaxos_core::timeline::link::{self, LinkedLesson};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
-impl App {
+impl Monitor {
     /// Takes over the wins that the front end has stored.
     pub fn add_wins(&mut self, wins: Wins) {
         for win in wins.0.values() {
@@ -25,7 +25,7 @@ impl App {
     }
 
     /// Returns the effect that stores the wins since the last call.
-    pub(crate) fn store_new_wins(&mut self) -> Option<UiEffect> {
+    pub(super) fn store_new_wins(&mut self) -> Option<UiEffect> {
         (!self.new_wins.0.is_empty()).then(|| UiEffect::StoreWins(mem::take(&mut self.new_wins)))
     }
 
@@ -33,7 +33,7 @@ impl App {
         &self.wins
     }
 
-    pub(super) fn keep_win(&mut self) {
+    pub(crate) fn keep_win(&mut self) {
         let is_in_browser = self.context.front_end().is_in_browser();
         let Some(active) = &mut self.context.course.challenge else { return };
         let Some(attempt) = active.new_win.take() else { return };
@@ -89,13 +89,11 @@ impl App {
                 lines.push(String::new());
                 lines.extend(text.iter().flat_map(|text| text.lines()).map(str::to_owned));
                 let title = format!("For your teacher: {}", counted(self.wins.0.len(), "win"));
-                self.context.feedback.message = None;
-                self.context.feedback.output = Some((title, lines));
-                self.context.feedback.revision += 1;
+                self.context.feedback.clear_message();
+                self.show_window(title, lines);
             }
             Err(sentence) => self.context.notify(sentence, Severity::Bad),
         }
-        self.settle();
         text
     }
 

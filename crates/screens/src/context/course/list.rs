@@ -1,32 +1,26 @@
-//! The lessons and the challenges that the pane offers.
+//! The lessons and the challenges that the user can take.
 
 use crate::context::MonitorSettings;
 use crate::context::challenge::fewest_moves;
-use crate::keys::KeyContext;
-use crate::list::ListState;
-use crate::panes::lesson::active::ActiveLesson;
+use crate::context::course::active::ActiveLesson;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::lesson::Lesson;
 
-pub(super) const CONTEXT: KeyContext = KeyContext::Pane("lesson");
-
 /// The list of lessons and the active one.
 #[derive(Clone, Debug)]
-pub(super) struct Lessons {
+pub(crate) struct Lessons {
     /// All lessons.
-    pub(super) entries: Vec<LessonEntry>,
+    pub(crate) entries: Vec<LessonEntry>,
     /// All challenges: the built-in ones, and then those from files.
-    pub(super) challenges: Vec<ChallengeEntry>,
+    pub(crate) challenges: Vec<ChallengeEntry>,
     /// The selected row.
-    pub(super) place: ListState,
-    /// Whether the pane shows the list.
-    pub(super) listing: bool,
+    pub(crate) place: usize,
+    /// Whether the list is open.
+    pub(crate) listing: bool,
     /// The rows of the list.
-    pub(super) listed: Listed,
+    pub(crate) listed: Listed,
     /// The active lesson. The context has an active challenge.
-    pub(super) active: Option<ActiveLesson>,
-    /// The scroll position of the list or of the lesson's text.
-    pub(super) scroll: ListState,
+    pub(crate) active: Option<ActiveLesson>,
 }
 
 /// What the list has.
@@ -38,48 +32,48 @@ pub(crate) enum Listed {
 
 /// A lesson in the list.
 #[derive(Clone, Debug)]
-pub(super) struct LessonEntry {
+pub(crate) struct LessonEntry {
     /// Its name.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// Its content.
-    pub(super) lesson: Lesson,
+    pub(crate) lesson: Lesson,
     /// How many questions the user answered correctly at the first attempt. None before the end of
     /// the lesson.
-    pub(super) score: Option<usize>,
+    pub(crate) score: Option<usize>,
 }
 
 /// A challenge in the list.
 #[derive(Clone, Debug)]
-pub(super) struct ChallengeEntry {
-    pub(super) name: String,
+pub(crate) struct ChallengeEntry {
+    pub(crate) name: String,
     /// The index of the lesson that it follows. Without one, it follows all.
-    pub(super) lesson: Option<usize>,
-    pub(super) challenge: Challenge,
+    pub(crate) lesson: Option<usize>,
+    pub(crate) challenge: Challenge,
 }
 
 /// A row of the list, with the index of its entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Row {
+pub(crate) enum ListRow {
     Lesson(usize),
     Challenge(usize),
 }
 
 impl LessonEntry {
     /// Creates the entry of a lesson, with the saved score.
-    pub(super) fn new(name: String, lesson: Lesson, settings: &MonitorSettings) -> Self {
+    pub(crate) fn new(name: String, lesson: Lesson, settings: &MonitorSettings) -> Self {
         let score = settings.lessons.get(&lesson.title).and_then(|progress| progress.score);
         Self { name, lesson, score }
     }
 }
 
 impl Lessons {
-    /// Returns the active lesson. None while the pane shows the list.
-    pub(super) fn shown(&self) -> Option<&ActiveLesson> {
+    /// Returns the active lesson. None while the list is open.
+    pub(crate) fn shown(&self) -> Option<&ActiveLesson> {
         self.active.as_ref().filter(|_| !self.listing)
     }
 
     /// Lists the built-in challenges below their lessons, and others at the end.
-    pub(super) fn list_challenges(&mut self, own: &[(String, Challenge)]) {
+    pub(crate) fn list_challenges(&mut self, own: &[(String, Challenge)]) {
         let selected = self.selected();
         let built_in = CHALLENGES.iter().map(|source| ChallengeEntry {
             name: source.name.to_owned(),
@@ -95,7 +89,7 @@ impl Lessons {
     }
 
     /// Returns the challenges that follow a lesson, or all lessons, each with its index.
-    pub(super) fn challenges_after(
+    pub(crate) fn challenges_after(
         &self,
         lesson: Option<usize>,
     ) -> impl Iterator<Item = (usize, &ChallengeEntry)> {
@@ -103,36 +97,38 @@ impl Lessons {
     }
 
     /// Returns the index of the challenge with a name. One from a file hides a built-in one.
-    pub(super) fn find_challenge(&self, name: &str) -> Option<usize> {
+    pub(crate) fn find_challenge(&self, name: &str) -> Option<usize> {
         self.challenges.iter().rposition(|entry| entry.name == name)
     }
 
     /// Returns the index of the next challenge without a win. After the last one, the first follows.
-    pub(super) fn unsolved_after(&self, name: &str, settings: &MonitorSettings) -> Option<usize> {
+    pub(crate) fn unsolved_after(&self, name: &str, settings: &MonitorSettings) -> Option<usize> {
         let own = self.find_challenge(name)?;
         let mut others = (own + 1..self.challenges.len()).chain(0..own);
         others.find(|index| fewest_moves(&self.challenges[*index].challenge, settings).is_none())
     }
 
     /// Returns the index of the first challenge of a lesson without a win.
-    pub(super) fn unsolved_of(&self, lesson: usize, settings: &MonitorSettings) -> Option<usize> {
+    pub(crate) fn unsolved_of(&self, lesson: usize, settings: &MonitorSettings) -> Option<usize> {
         let mut own = self.challenges_after(Some(lesson));
         Some(own.find(|(_, entry)| fewest_moves(&entry.challenge, settings).is_none())?.0)
     }
 
-    pub(super) fn rows(&self) -> Vec<Row> {
-        let after = |lesson| self.challenges_after(lesson).map(|(index, _)| Row::Challenge(index));
+    pub(crate) fn rows(&self) -> Vec<ListRow> {
+        let after =
+            |lesson| self.challenges_after(lesson).map(|(index, _)| ListRow::Challenge(index));
         let lessons = (0..self.entries.len())
-            .flat_map(|index| [Row::Lesson(index)].into_iter().chain(after(Some(index))));
-        let is_listed = |row: &Row| self.listed == Listed::All || matches!(row, Row::Challenge(_));
+            .flat_map(|index| [ListRow::Lesson(index)].into_iter().chain(after(Some(index))));
+        let is_listed =
+            |row: &ListRow| self.listed == Listed::All || matches!(row, ListRow::Challenge(_));
         lessons.chain(after(None)).filter(is_listed).collect()
     }
 
-    pub(super) fn selected(&self) -> Option<Row> {
-        self.rows().get(self.place.selected).copied()
+    pub(crate) fn selected(&self) -> Option<ListRow> {
+        self.rows().get(self.place).copied()
     }
 
-    pub(super) fn select(&mut self, row: Row) {
-        self.place = ListState::new(self.rows().iter().position(|own| *own == row).unwrap_or(0), 0);
+    pub(crate) fn select(&mut self, row: ListRow) {
+        self.place = self.rows().iter().position(|own| *own == row).unwrap_or(0);
     }
 }

@@ -22,7 +22,7 @@ pub struct ActiveLesson {
     /// The user's answers, by step.
     pub answers: BTreeMap<usize, usize>,
     /// Whether the user was reminded of the question on this page.
-    pub(super) reminded: bool,
+    pub(crate) reminded: bool,
     /// The cluster after each step.
     scenes: Vec<Scene>,
     /// The branch with the steps up to the latest page. [`BranchId::MAIN`] before the first page.
@@ -35,7 +35,7 @@ pub struct ActiveLesson {
 
 impl ActiveLesson {
     /// Plays a lesson, and starts before its first page.
-    pub(super) fn new(index: usize, lesson: Lesson) -> Result<Self, LessonError> {
+    pub(crate) fn new(index: usize, lesson: Lesson) -> Result<Self, LessonError> {
         let (scenes, recorded) = (lesson.play()?, View::new(lesson.config.clone()));
         Ok(Self {
             index,
@@ -52,7 +52,7 @@ impl ActiveLesson {
 
     /// Takes over the answers of an unfinished attempt, or of any if other monitors share the progress. A new
     /// attempt would erase their answers. Returns the page at which to continue.
-    pub(super) fn resume(&mut self, progress: &LessonProgress, is_shared: bool) -> usize {
+    pub(crate) fn resume(&mut self, progress: &LessonProgress, is_shared: bool) -> usize {
         let answers = self.valid_answers(progress);
         let is_open =
             answers.len() == progress.answers.len() && progress.page < self.lesson.steps.len();
@@ -64,7 +64,7 @@ impl ActiveLesson {
     }
 
     /// Returns the saved answers that still exist. The author may have changed the lesson since.
-    pub(super) fn valid_answers(&self, progress: &LessonProgress) -> BTreeMap<usize, usize> {
+    pub(crate) fn valid_answers(&self, progress: &LessonProgress) -> BTreeMap<usize, usize> {
         let present = |(step, choice): (&usize, &usize)| {
             let text = progress.answer_texts.get(step).map(String::as_str);
             Some((*step, self.lesson.saved_choice(*step, *choice, text)?))
@@ -73,7 +73,7 @@ impl ActiveLesson {
     }
 
     /// Updates the progress of the user in this lesson.
-    pub(super) fn record(&self, progress: &mut LessonProgress) {
+    pub(crate) fn record(&self, progress: &mut LessonProgress) {
         let score = self.is_complete().then(|| self.score()).or(progress.score);
         let answer_texts = self.chosen().map(|(step, it)| (step, it.text.clone())).collect();
         let (page, answers) = (self.page, self.answers.clone());
@@ -114,7 +114,7 @@ impl ActiveLesson {
         self.chosen().filter(|(_, choice)| choice.right).count()
     }
 
-    pub(super) fn quiz(&self) -> Quiz {
+    pub(crate) fn quiz(&self) -> Quiz {
         let steps = &self.lesson.steps;
         let is_open =
             |page: &usize| steps[*page].question.is_some() && !self.answers.contains_key(page);
@@ -126,14 +126,14 @@ impl ActiveLesson {
     }
 
     /// Returns the branch of the lesson, and the film of the current step in it.
-    pub(super) fn film(&self) -> (BranchId, StepFilm) {
+    pub(crate) fn film(&self) -> (BranchId, StepFilm) {
         let start = self.scenes[..self.page].last().map_or(0, Scene::at);
         (self.branch, StepFilm::new(start, self.scene().cluster.clone()))
     }
 
     /// Goes to a page, and copies the steps up to it into the branch. Creates the branch at the
     /// first page, and again if the user has deleted it.
-    pub(super) fn go_to(&mut self, page: usize, name: &str, run_tree: &mut RunTree) {
+    pub(crate) fn go_to(&mut self, page: usize, name: &str, run_tree: &mut RunTree) {
         self.page = page.min(self.scenes.len());
         self.reminded = false;
         if self.branch == BranchId::MAIN || run_tree.get(self.branch).is_none() {
@@ -159,5 +159,15 @@ impl ActiveLesson {
         let branch = named.or_else(|_| run_tree.branch(BranchId::MAIN, 0, &conditions, None));
         self.branch = branch.expect("a branch can start before the first step");
         (self.recorded_scenes, self.recorded) = (0, View::new(self.lesson.config.clone()));
+    }
+}
+
+/// Returns the letters of the choices: `a, b or c`.
+pub(crate) fn letters(question: &LessonQuestion) -> String {
+    let letters: Vec<String> =
+        ('a'..).take(question.choices.len()).map(|letter| letter.to_string()).collect();
+    match letters.as_slice() {
+        [others @ .., last] => format!("{} or {last}", others.join(", ")),
+        [] => String::new(),
     }
 }

@@ -1,0 +1,317 @@
+//! Performs an action of a line, a key or a click. Those that need no screen go on to the monitor.
+
+use crate::app::App;
+use crate::app::Mode;
+use crate::context::Context;
+use crate::context::Navigation;
+use crate::context::Severity;
+use crate::context::actions::checking::Obstacle;
+use crate::effect::UiEffect;
+use crate::ids::PaneId;
+use crate::ids::Screen;
+use crate::keys::KeyContext;
+use crate::overlay::Overlay;
+use crate::overlay::palette::Palette;
+use crate::shell::action::Action;
+use crate::shell::action::PlayerAction;
+use crate::shell::action::ScreenAction;
+use crate::shell::glossary;
+use crate::shell::pane_key::EditKey;
+use crate::shell::pane_key::PaneKey;
+use epaxos_core::script::command::ScriptCommand;
+
+impl App {
+    /// Whether the screen may offer an action. The palette and the hints omit the others.
+    pub fn allows(&self, action: &Action) -> bool {
+        let cx = &self.monitor.context;
+        match action {
+            Action::Screen(ScreenAction::Copy) => self.text_to_copy().is_some(),
+            &Action::NOW if self.screens.has_held_view(cx) => true,
+            _ => cx.allows(action) && self.screens.allows(action, cx),
+        }
+    }
+
+    /// Performs an action, or returns why it cannot.
+    pub(crate) fn perform(&mut self, action: Action) -> Result<(), String> {
+        if let Err(Obstacle::Refused(reason)) = self.monitor.context.check(&action) {
+            self.monitor.withdraw_question();
+            return Err(reason);
+        }
+        // The way to the answer may lead through the prompt.
+        let may_answer = match &action {
+            Action::Edit(EditKey::Enter) => true,
+            other => {
+                self.monitor.asks_about(other)
+                    || other.leads_to_a_line() && self.monitor.asks_about(&Action::Reset)
+            }
+        };
+        if !may_answer {
+            self.monitor.withdraw_question();
+        }
+        let cx = &mut self.monitor.context;
+        match action {
+            Action::Screen(action) => change_screen(self, action)?,
+            Action::Edit(key) => edit(self, key)?,
+            Action::Pane(key) => match (key, &mut self.overlay) {
+                (PaneKey::Go(to), Some(overlay)) => overlay.go(to, cx),
+                _ => self.screens.handle(key, cx),
+            },
+            Action::Export(export) => cx.start_export(export, self.screens.diagram(cx)),
+            action => perform_in_monitor(self, action)?,
+        }
+        self.follow_run();
+        Ok(())
+    }
+
+    /// Performs the action of a key or a click, and shows its error.
+    pub(crate) fn execute(&mut self, action: impl Into<Action>) {
+        let result = self.perform(action.into());
+        self.monitor.context.notify_error(result);
+    }
+}
+
+/// Lets the monitor perform an action, and does what it means for the window and for pasted lines.
+fn perform_in_monitor(app: &mut App, action: Action) -> Result<(), String> {
+    match action {
+        // An open answer would hold the views again.
+        Action::NOW => drop(app.overlay.take_if(|window| matches!(window, Overlay::Why))),
+        Action::Reset if !app.monitor.asks_about(&action) => app.after_reset.clear(),
+        _ => {}
+    }
+    app.monitor.perform(action.clone())?;
+    if matches!(action, Action::Cancel | Action::Reset) && !app.monitor.asks_about(&action) {
+        app.waiting_lines.clear();
+    }
+    if matches!(action, Action::Quit | Action::Reset) {
+        keep_keys(app);
+    }
+    Ok(())
+}
+
+/// Follows the monitor out of the course. The keys stay where they are, so that the user can repeat one that has led to
+/// a question.
+pub(crate) fn keep_keys(app: &mut App) {
+    let mode = app.mode;
+    app.follow_run();
+    app.mode = mode;
+}
+
+fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
+    let cx = &mut app.monitor.context;
+    match action {
+        ScreenAction::Show(screen) => show_screen(app, screen),
+        ScreenAction::Enlarge(pane) => enlarge(app, pane)?,
+        ScreenAction::Stage => show_stage(app),
+        ScreenAction::ToggleStage => {
+            // An enlarged pane would hide the stage.
+            if app.screens.shown == Screen::Overview {
+                app.screens.show_all_panes();
+            }
+            cx.set_presenting(!cx.settings.presenting);
+        }
+        ScreenAction::FocusNext => app.screens.move_focus(1, cx),
+        ScreenAction::FocusBack => app.screens.move_focus(-1, cx),
+        ScreenAction::Zoom => app.screens.zoomed = !app.screens.zoomed,
+        ScreenAction::Filter(text) => {
+            app.screens.focus_on_list(cx);
+            let list = app.screens.focused(cx);
+            app.change_filter(list, |line| line.set(&text));
+        }
+        ScreenAction::OpenFilter => open_filter(app),
+        ScreenAction::OpenPrompt => cx.navigate(Navigation::Prompt(None)),
+        ScreenAction::OpenPalette => open_palette(app),
+        ScreenAction::DraftExport => cx.navigate(Navigation::Prompt(Some("export ".to_owned()))),
+        ScreenAction::DraftWhatIf => {
+            let (_, here) = cx.timeline.position();
+            let at = cx.selection.focused.entry.or(here.checked_sub(1));
+            let at = at.ok_or("the run has no step to change")?;
+            cx.navigate(Navigation::Prompt(Some(format!("what-if #{at} "))));
+        }
+        ScreenAction::Observe(observer) => cx.selection.observer = observer,
+        ScreenAction::NextObserver => cx.selection.next_observer(cx.timeline.view()),
+        ScreenAction::Theme(theme) => cx.settings.theme = theme,
+        ScreenAction::NextTheme => {
+            cx.settings.theme = cx.theme().next();
+            cx.notify(format!("theme: {}", cx.theme().name()), Severity::Plain);
+        }
+        ScreenAction::Why => show_answer(app),
+        ScreenAction::FollowLink => cx.follow_link(),
+        ScreenAction::Legend => {
+            let lines = glossary::explain(app.screens.titles(cx));
+            app.monitor.show_window("legend".to_owned(), lines);
+        }
+        ScreenAction::Wake => cx.submit(ScriptCommand::Wake { replica: cx.selection.replica() }),
+        ScreenAction::CrashOrRestart => cx.submit(cx.selection.crash_or_restart(cx.view())),
+        ScreenAction::Copy => {
+            let text = app.text_to_copy().filter(|text| !text.is_empty());
+            let text = text.ok_or("nothing is selected here to copy")?;
+            app.monitor.context.feedback.effects.push(UiEffect::Copy(text));
+        }
+        ScreenAction::Save(save) => cx.feedback.effects.push(UiEffect::Save(save)),
+        ScreenAction::Mouse => toggle_mouse(cx),
+        ScreenAction::Redraw => cx.feedback.effects.push(UiEffect::Redraw),
+        ScreenAction::Suspend => cx.feedback.effects.push(UiEffect::Suspend),
+    }
+    Ok(())
+}
+
+/// Shows another screen. Says so if it is not about the user's own cluster.
+fn show_screen(app: &mut App, screen: Screen) {
+    leave_list(app);
+    let leaves_lesson = app.screens.shown == Screen::Lesson && app.monitor.home().is_some();
+    app.screens.switch_to(screen);
+    let cx = &mut app.monitor.context;
+    // The stage takes the place of the overview.
+    if screen == Screen::Overview && cx.settings.presenting {
+        cx.set_presenting(false);
+    }
+    if let Some(way_back) = cx.way_back.filter(|_kind| leaves_lesson) {
+        let home = cx.offer(Action::NOW, format!("returns to {}", way_back.name()));
+        cx.notify(format!("this is the cluster of the lesson; {}", home.text()), Severity::Plain);
+    }
+}
+
+fn show_stage(app: &mut App) {
+    leave_list(app);
+    app.screens.switch_to(Screen::Overview);
+    if !app.monitor.context.settings.presenting {
+        app.monitor.context.set_presenting(true);
+    }
+}
+
+fn enlarge(app: &mut App, pane: PaneId) -> Result<(), String> {
+    leave_list(app);
+    if app.screens.enlarge(pane, &app.monitor.context) {
+        return Ok(());
+    }
+    let name = app.screens.panes.get(pane).titles()[0].to_lowercase();
+    Err(format!("no screen has the pane {name} now; glossary {name} describes it"))
+}
+
+fn leave_list(app: &mut App) -> bool {
+    let has_left = app.monitor.leave_list();
+    app.follow_run();
+    has_left
+}
+
+/// Shows the answer in its pane, or in a window if the layout has no such pane.
+fn show_answer(app: &mut App) {
+    if app.screens.focus_on_answer(&app.monitor.context) {
+        return;
+    }
+    if app.monitor.context.suggested_questions().is_empty() {
+        app.monitor.context.notify("select an item to ask about", Severity::Plain);
+    } else {
+        app.overlay = Some(Overlay::Why);
+    }
+}
+
+fn open_filter(app: &mut App) {
+    app.screens.focus_on_list(&app.monitor.context);
+    let list = app.screens.focused(&app.monitor.context);
+    if let Some(filter) = app.screens.panes.get_mut(list).filter_mut() {
+        filter.line.select();
+        app.mode = Mode::Filter(list);
+    }
+}
+
+fn open_palette(app: &mut App) {
+    if matches!(app.overlay, Some(Overlay::Palette(_))) {
+        return;
+    }
+    // The commands of the panes work at the prompt too.
+    let panes = (app.mode == Mode::Prompt).then(|| app.screens.key_contexts(&app.monitor.context));
+    let contexts = panes.into_iter().flatten().chain(app.key_contexts_below());
+    let contexts = contexts.chain([KeyContext::Always]);
+    let palette = Palette::new(&app.monitor.context, contexts, |action| app.allows(action));
+    app.overlay = Some(Overlay::Palette(Box::new(palette)));
+}
+
+fn toggle_mouse(cx: &mut Context) {
+    cx.settings.mouse = !cx.settings.mouse;
+    let owner = match (cx.settings.mouse, cx.front_end().is_in_browser()) {
+        (true, _) => "monitor",
+        (false, true) => "browser",
+        (false, false) => "terminal",
+    };
+    cx.notify(format!("the {owner} handles the mouse"), Severity::Plain);
+    cx.feedback.effects.push(UiEffect::CaptureMouse(cx.settings.mouse));
+}
+
+fn edit(app: &mut App, key: EditKey) -> Result<(), String> {
+    match key {
+        EditKey::Enter => enter(app)?,
+        EditKey::Back => back(app)?,
+        EditKey::Complete | EditKey::CompleteBack => {
+            let known = app.known_names();
+            app.prompt.complete(&known, key == EditKey::Complete);
+        }
+        EditKey::HistoryBack => app.prompt.back(),
+        EditKey::HistoryForward => app.prompt.forward(),
+    }
+    Ok(())
+}
+
+fn enter(app: &mut App) -> Result<(), String> {
+    if let Some(Overlay::Palette(palette)) =
+        app.overlay.take_if(|window| matches!(window, Overlay::Palette(_)))
+    {
+        let Some(entry) = palette.selected() else { return Ok(()) };
+        if let Some(action) = &entry.action {
+            return app.perform(action.clone());
+        }
+        match app.monitor.parse(&entry.command) {
+            Ok(Some(line)) if line.missing_arguments().is_none() => app.execute_lines(vec![line]),
+            // The user adds the arguments.
+            _ => app
+                .monitor
+                .context
+                .navigate(Navigation::Prompt(Some(format!("{} ", entry.command)))),
+        }
+        return Ok(());
+    }
+    match app.mode {
+        Mode::Prompt if app.is_at_empty_prompt() => {
+            if let Some(input) = app.monitor.context.chosen_input() {
+                app.monitor.context.trigger(input);
+            } else if app.enter_steps() {
+                app.perform(PlayerAction::Step.into())?;
+            }
+        }
+        Mode::Prompt => app.submit_line(),
+        Mode::Filter(_) => app.mode = Mode::Normal,
+        Mode::Normal => {}
+    }
+    Ok(())
+}
+
+/// Goes back one level. Never quits the program.
+fn back(app: &mut App) -> Result<(), String> {
+    if app.overlay.take().is_some() {
+        return Ok(());
+    }
+    if let Some(job) = app.monitor.context.stop_replay() {
+        app.monitor.context.notify(format!("{job}; stopped"), Severity::Plain);
+        return Ok(());
+    }
+    app.guard.has_strayed = false;
+    let focused = app.screens.focused(&app.monitor.context);
+    let is_filtered =
+        app.screens.panes.get(focused).filter().is_some_and(|filter| !filter.text().is_empty());
+    match std::mem::take(&mut app.mode) {
+        // A rejected line is no draft. It stays in the history.
+        Mode::Prompt if app.prompt.error().is_some() => app.prompt.clear(),
+        Mode::Prompt => {}
+        Mode::Filter(list) => app.change_filter(list, |line| line.set("")),
+        Mode::Normal if app.screens.zoomed => app.screens.zoomed = false,
+        Mode::Normal if is_filtered => app.change_filter(focused, |line| line.set("")),
+        Mode::Normal => {
+            if !leave_list(app)
+                && let Some(action) = app.screens.back(&mut app.monitor.context)
+            {
+                app.perform(action)?;
+            }
+        }
+    }
+    Ok(())
+}

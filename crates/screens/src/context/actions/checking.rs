@@ -1,0 +1,194 @@
+//! Says whether an action is possible now. Lines, keys, clicks, the hints, the palette and the help all ask here.
+
+use crate::context::Context;
+use crate::context::course::active::ActiveLesson;
+use crate::context::course::active::letters;
+use crate::context::faults::is_faulty;
+use crate::context::player::Ahead;
+use crate::context::showing::Showing;
+use crate::shell::action::Action;
+use crate::shell::action::CourseAction;
+use crate::shell::action::PastAction;
+use crate::shell::action::PlayerAction;
+use crate::shell::action::ScreenAction;
+use crate::shell::pane_key::PaneKey;
+use crate::shell::rates::RateChange;
+use crate::shell::suggestion;
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::script::command::Inspection;
+use epaxos_core::script::command::NetworkChange;
+use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::script::command::StepCount;
+
+/// Why an action is of no use now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    /// It must not be performed, for this reason.
+    Refused(String),
+    /// The screen does not offer it. The user may still ask for it, since a cluster can be ahead of the screen.
+    NoEffect,
+}
+
+impl Context {
+    pub(crate) fn check(&self, action: &Action) -> Result<(), Obstacle> {
+        if !self.front_end().performs(action) {
+            return Err(Obstacle::Refused(self.front_end().refusal(action)));
+        }
+        self.check_place(action).map_err(Obstacle::Refused)?;
+        let is_excluded = self.challenge_in_force().is_some_and(|active| {
+            active.excludes(action, &self.timeline, &self.selection, self.playback)
+        });
+        let is_forbidden =
+            self.is_read_only() && (action.changes_cluster() || self.delivers(action));
+        if is_excluded || is_forbidden || !self.has_effect(action) {
+            return Err(Obstacle::NoEffect);
+        }
+        Ok(())
+    }
+
+    /// Whether the screen may offer an action.
+    pub(crate) fn allows(&self, action: &Action) -> bool {
+        self.check(action).is_ok()
+    }
+
+    /// Refuses an action that belongs elsewhere.
+    fn check_place(&self, action: &Action) -> Result<(), String> {
+        let is_playing = || self.playback.on || self.has_real_time() && self.player().is_playing();
+        match action {
+            Action::Past(PastAction::Branch(_) | PastAction::WhatIf(..))
+            | Action::Screen(ScreenAction::DraftWhatIf)
+            | Action::Find(_)
+            | Action::Until(_)
+                if self.challenge_in_force().is_some() =>
+            {
+                Err("in a challenge, you make every move yourself".to_owned())
+            }
+            Action::Player(PlayerAction::Stop) if !is_playing() => {
+                Err("stop works only after play".to_owned())
+            }
+            // The cluster behind the lessons has a say too.
+            Action::Reset if !self.kind.is_course() => self.check_reset(),
+            Action::Course(action) => self.check_in_course(action),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_in_course(&self, action: &CourseAction) -> Result<(), String> {
+        let has_challenge = self.course.shown_challenge().is_some();
+        let (name, place) = match action {
+            CourseAction::Answer(choice) => return self.check_answer(*choice),
+            CourseAction::Undo if !has_challenge => ("undo", "a challenge"),
+            CourseAction::Onward(wanted) if !has_challenge => (wanted.label(), "a challenge"),
+            CourseAction::Again if !has_challenge && self.lesson().is_none() => {
+                ("again", "a lesson or a challenge")
+            }
+            CourseAction::Next | CourseAction::Previous if !self.kind.is_course() => {
+                ("this key", "a lesson or a challenge")
+            }
+            _ => return Ok(()),
+        };
+        Err(format!("{name} works only in {place}; learn lists them"))
+    }
+
+    fn check_answer(&self, choice: u8) -> Result<(), String> {
+        match self.lesson().and_then(ActiveLesson::question) {
+            Some((_, Some(_))) => Err("only the first answer counts".to_owned()),
+            Some((question, None)) if usize::from(choice) < question.choices.len() => Ok(()),
+            Some((question, None)) => Err(format!("answer with {}", letters(question))),
+            None => {
+                let meant = suggestion::abbreviated(&char::from(b'a' + choice).to_string());
+                let advice =
+                    meant.map(|name| format!("; did you mean {name}?")).unwrap_or_default();
+                Err(format!("no open question has this choice{advice}"))
+            }
+        }
+    }
+
+    /// Returns why the monitor must not replace this cluster.
+    pub(crate) fn check_reset(&self) -> Result<(), String> {
+        let reason = if self.is_elsewhere() {
+            "reset does not touch replicas in other processes; epaxos-tui alone starts a new cluster"
+        } else if self.kind.hosting().has_data {
+            "reset never deletes stored data; for an empty cluster, start without --data"
+        } else if !self.timeline.is_live() && !self.front_end().is_in_browser() {
+            "a recording has no live cluster to reset; epaxos-tui alone starts one"
+        } else {
+            return Ok(());
+        };
+        Err(reason.to_owned())
+    }
+
+    /// Whether an action opens a held message, which delivers it.
+    fn delivers(&self, action: &Action) -> bool {
+        let selection = &self.selection;
+        *action == PaneKey::Open.into()
+            && (selection.focused.previews && selection.input.is_some()
+                || selection.flight(self.view()).is_some())
+    }
+
+    fn has_effect(&self, action: &Action) -> bool {
+        match action {
+            Action::Cluster(command) => self.acts_on_cluster(command),
+            Action::Player(PlayerAction::Step) => self.player().can_step(),
+            Action::Player(
+                PlayerAction::PauseOrRun | PlayerAction::PlayOrStop | PlayerAction::Play,
+            ) => self.ahead() != Ahead::Nothing || self.film().is_some(),
+            Action::Player(PlayerAction::Faster) => {
+                self.player().can_change_speed(RateChange::Faster)
+            }
+            Action::Player(PlayerAction::Slower) => {
+                self.player().can_change_speed(RateChange::Slower)
+            }
+            Action::Past(PastAction::Start) if self.showing().is_of_challenge() => true,
+            Action::Past(PastAction::StepBack | PastAction::PreviousAction | PastAction::Start) => {
+                self.timeline.position().1 > 0
+            }
+            Action::Past(PastAction::NextAction | PastAction::NextFork) => self.has_next_step(),
+            &Action::NOW => match self.showing() {
+                _ if self.kind.is_course() => self.way_back.is_some(),
+                Showing::Live | Showing::Demo => false,
+                Showing::Recording => self.has_next_step(),
+                _ => true,
+            },
+            Action::Course(CourseAction::Previous) => {
+                self.lesson().is_some_and(|active| active.page > 0 || self.is_within_film())
+            }
+            Action::Course(CourseAction::List) => self.course.listed().is_none(),
+            Action::Screen(ScreenAction::DraftWhatIf) => !self.view().log.is_empty(),
+            Action::Screen(ScreenAction::Wake) => {
+                self.view().replica(self.selection.replica()).timer.is_some()
+            }
+            _ => true,
+        }
+    }
+
+    /// Whether the displayed cluster has something to which a command of this kind applies.
+    fn acts_on_cluster(&self, command: &ScriptCommand) -> bool {
+        let view = self.view();
+        let conditions = &view.conditions;
+        let is_held = || view.in_flight.held().next().is_some();
+        let has_timer = || view.replicas.iter().any(|replica| replica.timer.is_some());
+        match command {
+            ScriptCommand::Pause => self.playback.on || !conditions.paused,
+            ScriptCommand::Run => self.stands_still(),
+            ScriptCommand::Step(StepCount::Some(_)) => self.player().can_step(),
+            ScriptCommand::Step(StepCount::All) | ScriptCommand::Round => {
+                conditions.paused && is_held()
+            }
+            ScriptCommand::Deliver(_) | ScriptCommand::Drop(_) | ScriptCommand::Dup(_) => is_held(),
+            ScriptCommand::Inspect(Inspection::Preview(_)) => {
+                is_held() || conditions.paused && has_timer()
+            }
+            ScriptCommand::Release(_) => !conditions.holds.is_empty(),
+            ScriptCommand::Unbreak(_) => !conditions.breakpoints.is_empty(),
+            ScriptCommand::Wake { .. } => has_timer(),
+            ScriptCommand::Restart { .. } => view.replicas.iter().any(|replica| !replica.up),
+            ScriptCommand::Members { .. } | ScriptCommand::Wipe { .. } => !view.config.external,
+            ScriptCommand::Network(NetworkChange::Heal(None)) => {
+                LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
+            }
+            ScriptCommand::Network(NetworkChange::Uncut(_)) => !conditions.cuts.is_empty(),
+            _ => true,
+        }
+    }
+}

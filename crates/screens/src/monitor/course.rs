@@ -1,0 +1,130 @@
+//! Opens the run of the course, and performs the actions on its lessons and challenges.
+
+use crate::context::Context;
+use crate::context::LessonProgress;
+use crate::context::RunKind;
+use crate::context::challenge::ActiveChallenge;
+use crate::context::course::list::Listed;
+use crate::context::run_kind::Role;
+use crate::effect::UiEffect;
+use crate::monitor::Monitor;
+use crate::shell::action::CourseAction;
+use crate::shell::action::Onward;
+use epaxos_core::lesson::Lesson;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use std::collections::BTreeMap;
+
+impl Monitor {
+    /// Replaces the live cluster by lessons, which have a name each. Starts the chosen one, or shows the list.
+    #[must_use]
+    pub fn with_lessons(mut self, lessons: Vec<(String, Lesson)>, chosen: Option<usize>) -> Self {
+        let cx = &mut self.context;
+        cx.kind = RunKind::Course;
+        cx.way_back = cx.settings.starts_clusters.then(RunKind::default);
+        cx.open_lessons(lessons, chosen);
+        self
+    }
+
+    /// Lists the built-in challenges among those lessons.
+    #[must_use]
+    pub fn with_challenges(mut self) -> Self {
+        self.context.list_challenges();
+        self
+    }
+
+    pub(super) fn follow_course(&mut self, action: CourseAction) -> Result<(), String> {
+        let has_course = self.has_course();
+        let cx = &mut self.context;
+        let offered = cx.course.shown_challenge().map(ActiveChallenge::onward);
+        match action {
+            CourseAction::Learn(name) => match cx.settings.find_lesson(&name) {
+                None if !name.is_empty() => self.take_challenge(&name),
+                chosen => self.learn(chosen),
+            },
+            CourseAction::Return | CourseAction::List if !has_course => self.learn(None),
+            CourseAction::Return => self.show_course().return_to_lesson(),
+            CourseAction::List => self.show_course().open_list(),
+            CourseAction::NextOr(command)
+                if !cx.kind.is_course()
+                    || matches!(offered, Some(Onward::Hint | Onward::Solution)) =>
+            {
+                cx.execute_script(command)?;
+            }
+            CourseAction::Onward(Onward::Solution) if offered == Some(Onward::Hint) => {
+                return Err("the solution follows the last hint; type hint".to_owned());
+            }
+            CourseAction::Onward(wanted) if offered != Some(wanted) => {
+                let offered = offered.unwrap_or(wanted);
+                return Err(format!(
+                    "there is no {} now; type {}",
+                    wanted.label(),
+                    offered.label()
+                ));
+            }
+            CourseAction::Next | CourseAction::NextOr(_) | CourseAction::Onward(_) => cx.go_on(),
+            CourseAction::Previous => cx.turn_pages_back(1),
+            CourseAction::Answer(choice) => cx.answer_question(choice.into()),
+            CourseAction::Again => cx.start_again(),
+            CourseAction::Undo => cx.take_back(1),
+            CourseAction::HandIn => cx.feedback.effects.push(UiEffect::HandIn),
+        }
+        Ok(())
+    }
+
+    fn has_course(&self) -> bool {
+        self.behind.iter().chain([&self.context]).any(|cx| cx.kind.is_course())
+    }
+
+    /// Shows the run of the course, which is empty at first. The cluster waits behind it.
+    fn show_course(&mut self) -> &mut Context {
+        if !self.has_course() {
+            let config = ClusterConfig::new(self.context.view().config.replicas());
+            let mut run = self.new_run(RunKind::Course, config);
+            run.settings.presenting &= !run.front_end().is_in_browser();
+            self.cover(run);
+        }
+        self.bring_forward(Role::Course);
+        &mut self.context
+    }
+
+    /// Takes the lesson with this index, or lists the lessons: the built-in ones, and then those of the settings.
+    pub fn learn(&mut self, chosen: Option<usize>) {
+        self.show_course().choose_lesson(chosen);
+    }
+
+    /// Lists the challenges without the lessons.
+    pub fn list_challenges(&mut self) {
+        self.learn(None);
+        if let Some(lessons) = &mut self.context.course.lessons {
+            lessons.listed = Listed::Challenges;
+            lessons.place = 0;
+        }
+    }
+
+    /// Takes the challenge that a word means, if there is one.
+    pub fn take_challenge(&mut self, word: &str) {
+        let Some(name) = self.context.settings.find_challenge(word).map(str::to_owned) else {
+            return;
+        };
+        self.learn(None);
+        let cx = &mut self.context;
+        if let Some(index) =
+            cx.course.lessons.as_ref().and_then(|lessons| lessons.find_challenge(&name))
+        {
+            cx.choose_challenge(index);
+        }
+    }
+
+    /// Returns the name of the challenge on the screen.
+    pub fn shown_challenge(&self) -> Option<&str> {
+        self.context.course.shown_challenge().map(|active| active.name.as_str())
+    }
+
+    /// Takes over the progress that another monitor has stored, also in the open lesson.
+    pub fn adopt_progress(&mut self, progress: &BTreeMap<String, LessonProgress>) {
+        for cx in self.runs_mut() {
+            cx.settings.lessons.clone_from(progress);
+            cx.course.adopt_progress(&cx.settings);
+        }
+    }
+}
