@@ -114,7 +114,7 @@ impl App {
     /// Shows the log of the program on the screen Debug.
     #[must_use]
     pub fn with_log(mut self, log: LogPane) -> Self {
-        self.screens.panes.log = log;
+        *self.screens.panes.of_mut::<LogPane>() = log;
         self
     }
 
@@ -210,7 +210,7 @@ impl App {
 
     /// Replaces the panes and the mode, and returns the previous ones.
     fn show_panes(&mut self, mut screens: Screens, mode: Mode) -> (Screens, Mode) {
-        screens.panes.log = self.screens.panes.log.clone();
+        *screens.panes.of_mut::<LogPane>() = self.screens.panes.of::<LogPane>().clone();
         self.overlay = None;
         self.pointer.clicked = None;
         self.guard = Guard::default();

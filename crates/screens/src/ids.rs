@@ -58,83 +58,56 @@ impl Screen {
     }
 }
 
-/// A part of the screen that can have the focus.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum PaneId {
-    /// The replicas.
-    Replicas,
-    /// The grid of instances.
-    Instances,
-    /// The held messages and the timers.
-    #[default]
-    Messages,
-    /// The trace.
-    Trace,
-    /// The selected instance.
-    Detail,
-    /// The space-time diagram, with a row for each event and a lane for each replica.
-    SpaceTime,
-    /// The selected event.
-    Event,
-    /// The dependencies between the instances around the selected one.
-    Graph,
-    /// The executed instances in execution order, and the waiting ones.
-    Execution,
-    /// The answer to a question.
-    Why,
-    /// The metrics as charts.
-    Charts,
-    /// The metrics as numbers.
-    Metrics,
-    /// The sites of a topology, with their latencies and distances.
-    Sites,
-    /// The selected instance at all sites, to the scale of time.
-    TimeScale,
-    /// The stores of the replicas.
-    Store,
-    /// The clients with their requests.
-    Clients,
-    /// The log of this program.
-    Debug,
-    /// The links and the replicas with their faults.
-    Faults,
-    /// The safety properties and their results.
-    Checks,
-    /// A lesson, or the list of lessons.
-    Lesson,
-    /// The picture of the replicas and their links.
-    Cluster,
-    /// The logs of the replicas, side by side.
-    Logs,
-    /// The counters of messages.
-    Counters,
+/// Passes the list of all panes to another macro. Each has its ID and its type, and then the names and the description
+/// of the command that enlarges it, unless a screen or another command has its title.
+macro_rules! with_panes {
+    ($define:ident) => {
+        $define! {
+            Replicas replicas::ReplicasPane ["replicas", "replicas and instances"] "Show the state of each replica";
+            Instances instances::InstancesPane ["instances"] "Show the grid of all instances";
+            Messages messages::MessagesPane ["deliverable"] "Show the held messages and the timers";
+            Trace trace::TracePane ["trace"] "Show every message and event";
+            Detail detail::DetailPane ["instance"] "Show the selected instance";
+            SpaceTime space_time::SpaceTimePane;
+            Event event::EventPane ["event"] "Show the selected event";
+            Graph graph::GraphPane ["dependencies", "component", "search for components"]
+                "Show the picture of the dependency graph";
+            Execution execution::ExecutionPane ["execution order"] "Show the order in which instances are executed";
+            Why why::WhyPane;
+            Metrics metrics::MetricsPane;
+            Charts charts::ChartsPane ["charts"] "Show the metrics over time";
+            Sites sites::SitesPane ["sites"] "Show the latencies at distant sites";
+            TimeScale time_scale::TimeScalePane ["to scale"] "Show the selected instance on a time axis";
+            Store store::StorePane;
+            Clients clients::ClientsPane ["clients"] "Show the clients with their requests";
+            Debug log::LogPane;
+            Faults faults::FaultsPane;
+            Checks checks::ChecksPane;
+            Lesson lesson::LessonPane;
+            Cluster cluster::ClusterPane ["cluster"] "Show the replicas with their links";
+            Logs logs::LogsPane ["logs", "log"] "Show the log of each replica";
+            Counters counters::CountersPane ["messages", "counters", "message counters"]
+                "Show how many messages were sent";
+        }
+    };
 }
 
-impl PaneId {
-    /// All panes.
-    pub const ALL: [PaneId; 23] = [
-        Self::Replicas,
-        Self::Instances,
-        Self::Messages,
-        Self::Trace,
-        Self::Detail,
-        Self::SpaceTime,
-        Self::Event,
-        Self::Graph,
-        Self::Execution,
-        Self::Why,
-        Self::Metrics,
-        Self::Charts,
-        Self::Sites,
-        Self::TimeScale,
-        Self::Store,
-        Self::Clients,
-        Self::Debug,
-        Self::Faults,
-        Self::Checks,
-        Self::Lesson,
-        Self::Cluster,
-        Self::Logs,
-        Self::Counters,
-    ];
+pub(crate) use with_panes;
+
+macro_rules! pane_ids {
+    ($($id:ident $module:ident::$pane:ident $([$($name:literal),*] $about:literal)?;)*) => {
+        /// A part of the screen that can have the focus.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[expect(missing_docs, reason = "the module of each pane describes it")]
+        pub enum PaneId {
+            $($id),*
+        }
+
+        impl PaneId {
+            /// All panes.
+            pub const ALL: &[PaneId] = &[$(Self::$id),*];
+        }
+    };
 }
+
+with_panes!(pane_ids);

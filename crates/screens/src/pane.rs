@@ -1,6 +1,9 @@
 //! The interface of a pane. A pane owns its state, its keys, its filter and its picture. What several
 //! panes show lies in the [`Context`], so no pane needs to know another one.
 
+use std::any::Any;
+
+use dyn_clone::DynClone;
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
@@ -16,7 +19,7 @@ use epaxos_core::observe::query::Query;
 /// One part of the screen that can have the focus.
 ///
 /// The screen calls [`Pane::sync`] after every change, and draws the pane afterwards.
-pub trait Pane {
+pub trait Pane: Any + DynClone + Send + Sync {
     /// Returns the context of the pane's own keys, if it has any.
     fn key_context(&self) -> Option<KeyContext> {
         None
@@ -90,6 +93,8 @@ pub trait Pane {
     /// Draws the pane.
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context);
 }
+
+dyn_clone::clone_trait_object!(Pane);
 
 /// The place of a pane on the screen.
 #[derive(Clone, Copy, Debug)]

@@ -2,14 +2,14 @@
 //! pane uses no other pane.
 
 pub(crate) mod charts;
-pub(crate) mod checks;
+pub mod checks;
 pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod counters;
 pub(crate) mod detail;
 pub(crate) mod event;
 pub(crate) mod execution;
-pub(crate) mod faults;
+pub mod faults;
 pub(crate) mod graph;
 pub(crate) mod instances;
 pub(crate) mod lesson;
@@ -19,8 +19,8 @@ pub mod messages;
 pub(crate) mod metrics;
 pub(crate) mod replicas;
 pub(crate) mod sites;
-pub(crate) mod space_time;
+pub mod space_time;
 pub(crate) mod store;
 pub(crate) mod time_scale;
-pub(crate) mod trace;
+pub mod trace;
 pub(crate) mod why;

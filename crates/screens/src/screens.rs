@@ -19,7 +19,10 @@ use crate::ids::{PaneId, Screen};
 use crate::keys::table::{ANSWER, GLOBAL, TEXT};
 use crate::keys::{KeyBindings, KeyContext};
 use crate::pane::Handled;
+use crate::panes::log::LogPane;
+use crate::panes::space_time::SpaceTimePane;
 use crate::panes::space_time::rows::SavedSelection;
+use crate::panes::trace::TracePane;
 use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
 use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
 use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
@@ -42,6 +45,8 @@ pub struct Screens {
     focuses: BTreeMap<Screen, PaneId>,
     /// Whether the focused pane fills the screen.
     pub zoomed: bool,
+    /// That pane, if the layout has no place for it.
+    alone: Option<PaneId>,
     /// The panes.
     pub panes: Panes,
     /// The panes of the live cluster, while a replay is shown.
@@ -148,6 +153,7 @@ impl Screens {
             is_holding: cx.is_holding(),
             is_replay: !cx.showing().is_live(),
             zoomed: self.zoomed,
+            alone: self.alone.filter(|_pane| self.zoomed),
             replicas: u16::try_from(cx.replicas()).unwrap_or(u16::MAX),
             has_sites: cx.view().conditions.topology.is_some(),
             presenting: cx.settings.presenting,
@@ -184,7 +190,7 @@ impl Screens {
     pub(crate) fn diagram(&self, cx: &Context) -> DiagramPart {
         match self.layout(cx).place(PaneId::SpaceTime, PaneId::SpaceTime) {
             place if place.area.is_empty() => DiagramPart::last_steps(cx.view()),
-            place => self.panes.space_time.visible_part(place, cx),
+            place => self.panes.of::<SpaceTimePane>().visible_part(place, cx),
         }
     }
 
@@ -197,7 +203,7 @@ impl Screens {
     /// goes to the held messages, while there are any.
     fn wanted_focus(&self, cx: &Context) -> PaneId {
         let is_running = self.shown == Screen::Overview && !cx.is_holding();
-        let default = if is_running { PaneId::Logs } else { PaneId::default() };
+        let default = if is_running { PaneId::Logs } else { PaneId::Messages };
         self.focuses.get(&self.shown).copied().unwrap_or(default)
     }
 
@@ -207,12 +213,13 @@ impl Screens {
         match layout.order {
             order if order.contains(&focus) => focus,
             [first, ..] => *first,
-            [] => PaneId::default(),
+            [] => PaneId::Messages,
         }
     }
 
     /// Focuses a pane of the displayed screen.
     fn focus_on(&mut self, pane: PaneId) {
+        self.alone.take_if(|alone| *alone != pane);
         self.focuses.insert(self.shown, pane);
     }
 
@@ -267,9 +274,10 @@ impl Screens {
     /// Updates all panes after a change.
     pub(crate) fn sync(&mut self, cx: &mut Context) {
         cx.sync();
+        self.alone.take_if(|_pane| !self.zoomed);
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
-        for id in PaneId::ALL.into_iter().filter(|id| !layout.order.contains(id)) {
+        for id in PaneId::ALL.iter().copied().filter(|id| !layout.order.contains(id)) {
             self.panes.get_mut(id).sync(layout.place(id, focus), cx);
         }
         // Only the panes of this screen publish their selection.
@@ -287,7 +295,7 @@ impl Screens {
     pub(crate) fn changes_with(&mut self, ticked: Ticked, cx: &Context) -> bool {
         let shown = self.layout(cx).order;
         let mut changed = false;
-        for id in PaneId::ALL {
+        for &id in PaneId::ALL {
             changed |= self.panes.get_mut(id).changes_with(ticked, cx) && shown.contains(&id);
         }
         changed
@@ -295,16 +303,15 @@ impl Screens {
 
     /// Whether the user holds any view.
     pub(crate) fn has_held_view(&self, cx: &Context) -> bool {
-        let Panes { trace, space_time, log, .. } = &self.panes;
         cx.selection.is_held(cx.showing())
-            || !trace.list.follow
-            || space_time.rows.is_held()
-            || log.is_held()
+            || !self.panes.of::<TracePane>().list.follow
+            || self.panes.of::<SpaceTimePane>().rows.is_held()
+            || self.panes.of::<LogPane>().is_held()
     }
 
     /// Whether something moves in a pane.
     pub(crate) fn is_moving(&self) -> bool {
-        PaneId::ALL.into_iter().any(|id| self.panes.get(id).is_moving())
+        PaneId::ALL.iter().copied().any(|id| self.panes.get(id).is_moving())
     }
 
     /// Returns the panes that can execute a command, in order of precedence. Only the focused pane
@@ -313,7 +320,11 @@ impl Screens {
         let focus = self.focused(cx);
         match key {
             PaneKey::Go(_) | PaneKey::Open => vec![focus],
-            _ => [focus].into_iter().chain(self.main_pane()).chain(PaneId::ALL).collect(),
+            _ => [focus]
+                .into_iter()
+                .chain(self.main_pane())
+                .chain(PaneId::ALL.iter().copied())
+                .collect(),
         }
     }
 
@@ -348,6 +359,7 @@ impl Screens {
     pub(crate) fn allows(&self, action: &Action, cx: &Context) -> bool {
         use ScreenAction::{FocusBack, FocusNext, NextObserver, Zoom};
         match action {
+            Action::Screen(Zoom) if self.zoomed => true,
             Action::Screen(FocusNext | FocusBack | NextObserver | Zoom) => {
                 self.layout(cx).order.len() > 1
             }
@@ -425,7 +437,8 @@ impl Screens {
             }
             Navigation::Lesson => self.show(Screen::Lesson, PaneId::Lesson),
             Navigation::NewCluster => {
-                self.panes.log = std::mem::take(self).panes.log;
+                let before = std::mem::take(self);
+                *self.panes.of_mut::<LogPane>() = before.panes.of::<LogPane>().clone();
                 self.show(Screen::Lesson, PaneId::Lesson);
             }
             Navigation::Screen(screen) => {
@@ -442,7 +455,7 @@ impl Screens {
             | Navigation::LastStep
             | Navigation::Continue => {}
         }
-        for id in PaneId::ALL {
+        for &id in PaneId::ALL {
             self.panes.get_mut(id).navigate(to, cx);
         }
     }
@@ -452,7 +465,7 @@ impl Screens {
             screen: self.shown,
             pane: self.focused(cx),
             selection: cx.selection.clone(),
-            event: self.panes.space_time.rows.selection(),
+            event: self.panes.of::<SpaceTimePane>().rows.selection(),
         });
         match link {
             ClauseLink::Entry(_) | ClauseLink::Message(_) => {
@@ -475,12 +488,12 @@ impl Screens {
     pub(crate) fn back(&mut self, cx: &mut Context) -> Option<Action> {
         if let Some(origin) = self.jump_list.pop() {
             self.show(origin.screen, origin.pane);
-            self.panes.space_time.rows.restore(origin.event);
+            self.panes.of_mut::<SpaceTimePane>().rows.restore(origin.event);
             cx.selection = origin.selection;
             return None;
         }
         match (self.shown, self.focused(cx)) {
-            (_, PaneId::Why) => self.focus_on(PaneId::default()),
+            (_, PaneId::Why) => self.focus_on(PaneId::Messages),
             (Screen::Overview, PaneId::Detail | PaneId::Replicas | PaneId::Instances) => {
                 self.focuses.remove(&Screen::Overview);
             }
@@ -539,7 +552,7 @@ impl Screens {
             if let Some(edge) = edge {
                 shared_edge::join(frame.buffer_mut(), edge);
             }
-            if self.zoomed && layout.order.len() > 1 {
+            if self.zoomed && (layout.order.len() > 1 || self.alone.is_some()) {
                 self.render_way_back(frame, *area, cx);
             }
         }

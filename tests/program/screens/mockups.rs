@@ -17,6 +17,7 @@ use epaxos_screens::app::App;
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::ids::PaneId;
+use epaxos_screens::panes::messages::MessagesPane;
 use epaxos_screens::panes::messages::deliverables::Deliverable;
 use epaxos_screens::render::render;
 use epaxos_screens::screen_event::ScreenEvent;
@@ -137,7 +138,7 @@ fn overview() {
         }
         monitor.press("g");
         let row =
-            monitor.app.screens().panes.messages.list.rows().iter().position(
+            monitor.app.screens().panes.of::<MessagesPane>().list.rows().iter().position(
                 |row| matches!(row, Deliverable::Message(id) if id.to_string() == "R1-1"),
             );
         (0..row.expect("it is held")).for_each(|_| monitor.press("j"));

@@ -7,7 +7,6 @@ use crate::context::Navigation;
 use crate::context::Severity;
 use crate::context::actions::checking::Obstacle;
 use crate::effect::UiEffect;
-use crate::ids::PaneId;
 use crate::ids::Screen;
 use crate::keys::KeyContext;
 use crate::overlay::Overlay;
@@ -100,7 +99,10 @@ fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
     let cx = &mut app.monitor.context;
     match action {
         ScreenAction::Show(screen) => show_screen(app, screen),
-        ScreenAction::Enlarge(pane) => enlarge(app, pane)?,
+        ScreenAction::Enlarge(pane) => {
+            leave_list(app);
+            app.screens.enlarge(pane, &app.monitor.context);
+        }
         ScreenAction::Stage => show_stage(app),
         ScreenAction::ToggleStage => {
             // An enlarged pane would hide the stage.
@@ -177,15 +179,6 @@ fn show_stage(app: &mut App) {
     if !app.monitor.context.settings.presenting {
         app.monitor.context.set_presenting(true);
     }
-}
-
-fn enlarge(app: &mut App, pane: PaneId) -> Result<(), String> {
-    leave_list(app);
-    if app.screens.enlarge(pane, &app.monitor.context) {
-        return Ok(());
-    }
-    let name = app.screens.panes.get(pane).titles()[0].to_lowercase();
-    Err(format!("no screen has the pane {name} now; glossary {name} describes it"))
 }
 
 fn leave_list(app: &mut App) -> bool {

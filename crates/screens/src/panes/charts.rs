@@ -25,7 +25,7 @@ use crate::shell::action::ScreenAction;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
-pub struct ChartsPane {}
+pub(crate) struct ChartsPane {}
 
 impl Pane for ChartsPane {
     fn titles(&self) -> &'static [&'static str] {

@@ -28,7 +28,7 @@ use epaxos_protocol::time::Time;
 
 /// The list of clients.
 #[derive(Clone, Debug, Default)]
-pub struct ClientsPane {
+pub(crate) struct ClientsPane {
     list: ListState,
     filter: ListFilter,
     clients: BTreeMap<Client, ClientActivity>,

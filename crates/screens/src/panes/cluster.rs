@@ -58,7 +58,7 @@ pub(crate) const KEYS: &[TableRow] = &[bind(
 
 /// The pane with the picture of the cluster.
 #[derive(Clone, Debug, Default)]
-pub struct ClusterPane {
+pub(crate) struct ClusterPane {
     selected: usize,
     /// The link that the user has clicked. It is selected in place of the replica.
     link: Option<LinkId>,

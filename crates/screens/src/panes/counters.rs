@@ -21,7 +21,7 @@ pub(super) use summary::reply_to;
 
 /// The counters of messages, with a short history.
 #[derive(Clone, Debug, Default)]
-pub struct CountersPane {}
+pub(crate) struct CountersPane {}
 
 impl Pane for CountersPane {
     fn titles(&self) -> &'static [&'static str] {

@@ -27,7 +27,7 @@ use epaxos_protocol::instance::Phase;
 
 /// The pane with the selected instance.
 #[derive(Clone, Debug, Default)]
-pub struct DetailPane {
+pub(crate) struct DetailPane {
     /// The scroll position.
     place: ListState,
     /// The selected instance at the last update, and whether the selection followed new ones.

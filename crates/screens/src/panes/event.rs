@@ -31,7 +31,7 @@ use epaxos_protocol::message::Envelope;
 ///
 /// The pane lists no events itself. Commands for the selected message reach the pane that does.
 #[derive(Clone, Debug, Default)]
-pub struct EventPane {
+pub(crate) struct EventPane {
     place: ListState,
     /// The described event. Another one appears from its first line.
     event: Option<SelectedEvent>,

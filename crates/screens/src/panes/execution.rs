@@ -52,7 +52,7 @@ pub(crate) const KEYS: &[TableRow] = &[bind(
 
 /// The pane with the execution order.
 #[derive(Clone, Debug, Default)]
-pub struct ExecutionPane {
+pub(crate) struct ExecutionPane {
     list: ExecutionList,
 }
 

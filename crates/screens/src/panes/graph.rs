@@ -97,7 +97,7 @@ pub(crate) const KEYS: &[TableRow] = &[
 
 /// The pane with the dependency graph.
 #[derive(Clone, Debug, Default)]
-pub struct GraphPane {
+pub(crate) struct GraphPane {
     state: GraphState,
     diagram: GraphDiagram,
 }

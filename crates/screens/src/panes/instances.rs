@@ -41,7 +41,7 @@ pub(crate) const KEYS: &[TableRow] = &[
 
 /// The grid of instances.
 #[derive(Clone, Debug, Default)]
-pub struct InstancesPane {
+pub(crate) struct InstancesPane {
     filter: ListFilter,
     /// The first visible slot.
     first_slot: u64,

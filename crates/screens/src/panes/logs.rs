@@ -54,7 +54,7 @@ pub(crate) const KEYS: &[TableRow] = &[
 
 /// The pane with a column for each replica.
 #[derive(Clone, Debug, Default)]
-pub struct LogsPane {
+pub(crate) struct LogsPane {
     /// The column in which the selection moves, after the user has chosen one.
     chosen: Option<ReplicaId>,
 }

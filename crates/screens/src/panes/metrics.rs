@@ -24,7 +24,7 @@ use epaxos_protocol::message::MessageKind;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
-pub struct MetricsPane {
+pub(crate) struct MetricsPane {
     /// The scroll position.
     scroll: ListState,
 }

@@ -37,7 +37,7 @@ pub(crate) const KEYS: &[TableRow] = &[bind(
 
 /// The list of replicas.
 #[derive(Clone, Debug, Default)]
-pub struct ReplicasPane {
+pub(crate) struct ReplicasPane {
     list: ListState,
 }
 

@@ -21,7 +21,7 @@ use epaxos_protocol::round_trips::QuorumOrder;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
-pub struct SitesPane;
+pub(crate) struct SitesPane;
 
 impl Pane for SitesPane {
     fn titles(&self) -> &'static [&'static str] {

@@ -23,7 +23,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// The table of keys, with a column for each replica.
 #[derive(Clone, Debug, Default)]
-pub struct StorePane {
+pub(crate) struct StorePane {
     list: ListState,
     filter: ListFilter,
     /// The keys that match the filter. Empty without a filter.

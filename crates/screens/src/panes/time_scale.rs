@@ -24,7 +24,7 @@ use epaxos_protocol::time::Time;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
-pub struct TimeScalePane;
+pub(crate) struct TimeScalePane;
 
 impl Pane for TimeScalePane {
     fn titles(&self) -> &'static [&'static str] {

@@ -10,7 +10,7 @@ use crate::shell::pane_key::PaneKey;
 
 /// The pane. It has no own state, because the window with the answer shows the same question.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct WhyPane;
+pub(crate) struct WhyPane;
 
 impl Pane for WhyPane {
     fn key_context(&self) -> Option<KeyContext> {

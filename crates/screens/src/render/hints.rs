@@ -12,6 +12,7 @@ use crate::draw::offers;
 use crate::ids::PaneId;
 use crate::keys::{Binding, KeyContext};
 use crate::offer::{Offer, OfferAction};
+use crate::panes::faults::FaultsPane;
 use crate::render::actions;
 use crate::render::player::Control;
 use crate::shell::action::Action;
@@ -162,7 +163,8 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
 fn hint(app: &App, binding: &Binding, route: &KeyRoute) -> Option<Offer> {
     let cx = &app.monitor.context;
     let command = &binding.action;
-    let is_cut = || cx.view().conditions.cuts.contains(&app.screens.panes.faults.link_cell);
+    let is_cut =
+        || cx.view().conditions.cuts.contains(&app.screens.panes.of::<FaultsPane>().link_cell);
     let words = match command {
         Action::Screen(ScreenAction::ToggleStage) if cx.settings.presenting => "leave stage",
         _ if binding.hint.is_empty() => return None,

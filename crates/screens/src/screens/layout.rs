@@ -85,7 +85,7 @@ impl Layout {
             && (request.is_replay || size == SizeClass::Large && !request.presenting);
         let timeline = if has_timeline { take_bottom(&mut rest, 1) } else { Rect::ZERO };
         let (order, panes) = match request.screen {
-            Screen::Lesson => page::lesson_panes(rest, request),
+            Screen::Lesson if request.alone.is_none() => page::lesson_panes(rest, request),
             _ => panes_of(rest, size, request),
         };
         let [tabs, message, prompt, hints] = [Rect::ZERO; 4];
@@ -145,6 +145,9 @@ pub(super) fn size_class(width: u16, height: u16) -> SizeClass {
 }
 
 fn panes_of(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
+    if let Some(pane) = request.alone {
+        return (std::slice::from_ref(&PaneId::ALL[pane as usize]), vec![(pane, area)]);
+    }
     match request.screen {
         Screen::Overview if request.presenting => stage::panes(area, size, request),
         Screen::Overview => overview::panes(area, size, request),

@@ -12,21 +12,21 @@ use crate::screens::Screens;
 use crate::shell::action::ScreenAction;
 
 impl Screens {
-    /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does.
-    /// Returns false if no screen has it.
-    pub(crate) fn enlarge(&mut self, pane: PaneId, cx: &Context) -> bool {
+    /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does. If none has it
+    /// now, it covers the displayed one.
+    pub(crate) fn enlarge(&mut self, pane: PaneId, cx: &Context) {
         let here = self.shown;
-        for screen in [here].into_iter().chain(Screen::TABS) {
+        self.alone = None;
+        let has_place = [here].into_iter().chain(Screen::TABS).any(|screen| {
             self.shown = screen;
-            let is_offered = screen != Screen::Debug || !cx.front_end().is_in_browser();
-            if is_offered && self.layout(cx).order.contains(&pane) {
-                self.focus_on(pane);
-                self.zoomed = true;
-                return true;
-            }
+            self.layout(cx).order.contains(&pane)
+        });
+        if !has_place {
+            self.shown = here;
+            self.alone = Some(pane);
         }
-        self.shown = here;
-        false
+        self.focus_on(pane);
+        self.zoomed = true;
     }
 
     /// Enlarges the pane whose title is at a position, or shows all panes again. Returns whether a title is there.
@@ -37,7 +37,7 @@ impl Screens {
         let title = self.panes.get(pane).titles().first().map_or(0, |title| offers::columns(title));
         // The corner and a blank precede the title.
         let is_on_title = at.y == area.y && at.x - area.x <= title + 2;
-        if !is_on_title || layout.order.len() < 2 {
+        if !is_on_title || layout.order.len() < 2 && !self.zoomed {
             return false;
         }
         if self.zoomed {
@@ -54,6 +54,8 @@ impl Screens {
         let offer = match self.shown {
             // The number of this screen would list the lessons.
             Screen::Lesson => cx.offer(ScreenAction::Zoom, "all panes"),
+            // That of the overview would leave the stage.
+            Screen::Overview if cx.settings.presenting => cx.offer(ScreenAction::Zoom, "all panes"),
             screen => {
                 let label = format!("back to {}", screen.name().to_lowercase());
                 cx.offer(ScreenAction::Show(screen), label)

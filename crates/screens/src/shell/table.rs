@@ -2,6 +2,7 @@
 //!
 //! Key files may name these commands, so the names must not change.
 
+use crate::ids::with_panes;
 use crate::ids::{PaneId, Screen};
 use crate::keys::press::char;
 use crate::shell::action::CourseAction;
@@ -325,42 +326,16 @@ const VIEWS: &[Row] = &[
         .tab(tab::theme),
 ];
 
-const PANES: &[Row] = &[
-    command("logs", "", "Show the log of each replica")
-        .also(&["log"])
-        .means(|| ScreenAction::Enlarge(PaneId::Logs).into()),
-    command("dependencies", "", "Show the picture of the dependency graph")
-        .also(&["component", "search for components"])
-        .means(|| ScreenAction::Enlarge(PaneId::Graph).into()),
-    command("trace", "", "Show every message and event")
-        .means(|| ScreenAction::Enlarge(PaneId::Trace).into()),
-    command("messages", "", "Show how many messages were sent")
-        .also(&["counters", "message counters"])
-        .means(|| ScreenAction::Enlarge(PaneId::Counters).into()),
-    command("cluster", "", "Show the replicas with their links")
-        .means(|| ScreenAction::Enlarge(PaneId::Cluster).into()),
-    command("replicas", "", "Show the state of each replica")
-        .also(&["replicas and instances"])
-        .means(|| ScreenAction::Enlarge(PaneId::Replicas).into()),
-    command("instances", "", "Show the grid of all instances")
-        .means(|| ScreenAction::Enlarge(PaneId::Instances).into()),
-    command("instance", "", "Show the selected instance")
-        .means(|| ScreenAction::Enlarge(PaneId::Detail).into()),
-    command("deliverable", "", "Show the held messages and the timers")
-        .means(|| ScreenAction::Enlarge(PaneId::Messages).into()),
-    command("event", "", "Show the selected event")
-        .means(|| ScreenAction::Enlarge(PaneId::Event).into()),
-    command("execution order", "", "Show the order in which instances are executed")
-        .means(|| ScreenAction::Enlarge(PaneId::Execution).into()),
-    command("charts", "", "Show the metrics over time")
-        .means(|| ScreenAction::Enlarge(PaneId::Charts).into()),
-    command("sites", "", "Show the latencies at distant sites")
-        .means(|| ScreenAction::Enlarge(PaneId::Sites).into()),
-    command("to scale", "", "Show the selected instance on a time axis")
-        .means(|| ScreenAction::Enlarge(PaneId::TimeScale).into()),
-    command("clients", "", "Show the clients with their requests")
-        .means(|| ScreenAction::Enlarge(PaneId::Clients).into()),
-];
+/// Defines the rows of the panes that have names of their own.
+macro_rules! pane_rows {
+    ($($id:ident $module:ident::$pane:ident $([$name:literal $(, $alias:literal)*] $about:literal)?;)*) => {
+        const PANES: &[Row] = &[$($(
+            command($name, "", $about).also(&[$($alias),*]).means(|| ScreenAction::Enlarge(PaneId::$id).into()),
+        )?)*];
+    };
+}
+
+with_panes!(pane_rows);
 
 const FILES: &[Row] = &[
     command("copy", "", "Copy the selection as text")

@@ -14,6 +14,7 @@ use epaxos_protocol::time::Time;
 use epaxos_screens::context::checks::PropertyStatus;
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::ids::Screen;
+use epaxos_screens::panes::checks::ChecksPane;
 use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::mutations;
@@ -85,7 +86,7 @@ pub fn snapshot() -> ScreenEvent {
 fn the_first_violation_opens_the_checks_screen() {
     let mut user = User::with(lost_choice(), (120, 40));
     assert_eq!(user.shown(), Screen::Checks);
-    assert_eq!(user.panes().checks.selected(user.app.context()), Property::Choice);
+    assert_eq!(user.panes().of::<ChecksPane>().selected(user.app.context()), Property::Choice);
     assert!(user.text().contains("choice BROKEN"), "no violation in the header: {}", user.text());
 
     // Enter opens the affected instance as the replica that violates the property sees it.

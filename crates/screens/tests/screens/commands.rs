@@ -10,6 +10,8 @@ use epaxos_screens::ids::PaneId;
 use epaxos_screens::ids::Screen;
 use epaxos_screens::keys::KeyContext;
 use epaxos_screens::overlay::Overlay;
+use epaxos_screens::panes::messages::MessagesPane;
+use epaxos_screens::panes::trace::TracePane;
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
 use epaxos_screens::screen_event::ScreenEvent;
@@ -261,7 +263,7 @@ fn the_copy_key_copies_the_selection() {
     user.press("y");
     assert!(user.text().contains("nothing is selected here"), "{}", user.text());
     assert_eq!(user.effects, []);
-    let line = user.panes().trace.list.selected(user.view()).unwrap().to_string();
+    let line = user.panes().of::<TracePane>().list.selected(user.view()).unwrap().to_string();
     assert_eq!(copied(&mut user, "Tab y"), line);
     user.focus(PaneId::Instances);
     let instance = copied(&mut user, "k y");
@@ -286,8 +288,10 @@ fn the_copy_key_copies_the_selection() {
 
     let mut user = User::held(LARGE);
     let message = copied(&mut user, "y");
-    let first = user.panes().messages.list.rows()[0];
-    assert!(!message.is_empty() && user.panes().messages.list.selected() == Some(first));
+    let first = user.panes().of::<MessagesPane>().list.rows()[0];
+    assert!(
+        !message.is_empty() && user.panes().of::<MessagesPane>().list.selected() == Some(first)
+    );
     assert!(message.contains('→'), "{message}");
     assert!(copied(&mut user, "2 y").starts_with('#'));
 }

@@ -8,6 +8,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 use epaxos_screens::app::Mode;
 use epaxos_screens::ids::Screen;
+use epaxos_screens::panes::faults::FaultsPane;
 use epaxos_screens::screen_event::ScreenEvent;
 
 use epaxos_screens::ids::PaneId;
@@ -61,7 +62,10 @@ fn conditions(user: &User) -> &NetworkConditions {
 fn faults_screen() -> User {
     let mut user = User::new((120, 40));
     user.press("7");
-    assert_eq!((user.shown(), user.panes().faults.link_cell), (Screen::Faults, link(0, 1)));
+    assert_eq!(
+        (user.shown(), user.panes().of::<FaultsPane>().link_cell),
+        (Screen::Faults, link(0, 1))
+    );
     user
 }
 
@@ -85,7 +89,7 @@ fn fault_levels_increase_and_return_to_zero() {
     let mut user = faults_screen();
     user.press("Right Down Down");
     let here = link(2, 2);
-    assert_eq!(user.panes().faults.link_cell, here);
+    assert_eq!(user.panes().of::<FaultsPane>().link_cell, here);
     user.press("Right");
     let here = link(2, 3);
     let counts = [10, 25, 50, 100, 0].map(|percent| {
@@ -171,12 +175,12 @@ fn a_click_selects_a_link_and_a_second_click_drafts_a_command() {
         let (x, _) = user.find(" R3 ").unwrap();
         let (_, y) = user.find("│  R2 ").unwrap();
         user.click(x + 1, y);
-        assert_eq!(user.panes().faults.link_cell, link(2, 3));
+        assert_eq!(user.panes().of::<FaultsPane>().link_cell, link(2, 3));
         assert!(user.text().contains("R2→R3: no faults."), "{}", user.text());
         // Clicks outside the matrix select nothing.
         user.click(size.0 - 3, y);
         user.click(x, y + 6);
-        assert_eq!(user.panes().faults.link_cell, link(2, 3));
+        assert_eq!(user.panes().of::<FaultsPane>().link_cell, link(2, 3));
         user.click(x + 1, y);
         user.click(x + 1, y);
         assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "loss 10 R2 R3"));
@@ -202,16 +206,16 @@ fn the_selection_stays_in_the_matrix_and_visible_at_every_size() {
         let mut user = User::with(faulty_cluster(replicas), (60, 16));
         user.press("7 G");
         let last = u8::try_from(replicas - 1).unwrap();
-        assert_eq!(user.panes().faults.link_cell, link(last, 1));
+        assert_eq!(user.panes().of::<FaultsPane>().link_cell, link(last, 1));
         user.press("l l l l l l l l l l j j");
-        assert_eq!(user.panes().faults.link_cell, link(last, last));
+        assert_eq!(user.panes().of::<FaultsPane>().link_cell, link(last, last));
         assert!(user.text().contains(&format!("► R{last}")), "{}", user.text());
         for (width, height) in [(60, 16), (61, 17), (78, 22), (79, 34), (110, 34), (200, 60)] {
             user.resize(width, height);
             assert!(user.text().contains(&format!("► R{last}")), "{}", user.text());
         }
         user.press("g h h h h h h h h h k");
-        assert_eq!(user.panes().faults.link_cell, link(0, 0));
+        assert_eq!(user.panes().of::<FaultsPane>().link_cell, link(0, 0));
     }
 }
 

@@ -3,6 +3,8 @@
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::ids::Screen;
+use epaxos_screens::panes::space_time::SpaceTimePane;
+use epaxos_screens::panes::trace::TracePane;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::times::{LARGE, command};
@@ -11,8 +13,8 @@ use crate::user::User;
 /// Whether the trace, the space-time diagram and the selected instance follow new steps.
 fn follows(user: &User) -> [bool; 3] {
     [
-        user.panes().trace.list.follow,
-        user.panes().space_time.rows.follow,
+        user.panes().of::<TracePane>().list.follow,
+        user.panes().of::<SpaceTimePane>().rows.follow,
         user.app.context().selection.follow,
     ]
 }
@@ -21,8 +23,11 @@ fn follows(user: &User) -> [bool; 3] {
 fn at_the_end(user: &User) -> [bool; 2] {
     let view = user.view();
     let last = view.log.len().checked_sub(1);
-    let line = user.panes().trace.list.selected(view).map(|line| line.entry.id);
-    [line == last, user.panes().space_time.rows.entry(view).map(|entry| entry.id) == last]
+    let line = user.panes().of::<TracePane>().list.selected(view).map(|line| line.entry.id);
+    [
+        line == last,
+        user.panes().of::<SpaceTimePane>().rows.entry(view).map(|entry| entry.id) == last,
+    ]
 }
 
 /// A user whose cluster has stopped at a breakpoint.
@@ -59,9 +64,9 @@ fn a_list_scrolled_after_a_breakpoint_stays_until_the_cluster_continues() {
         user.press("Tab");
     }
     user.press("k k");
-    let line = user.panes().trace.list.selected(user.view()).map(|line| line.n);
+    let line = user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n);
     command(&mut user, "unbreak");
-    assert_eq!(user.panes().trace.list.selected(user.view()).map(|line| line.n), line);
+    assert_eq!(user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n), line);
     command(&mut user, "run");
     assert_eq!((follows(&user), at_the_end(&user)), ([true; 3], [true; 2]));
 }
@@ -71,12 +76,17 @@ fn continuing_or_going_back_after_a_link_resumes_following() {
     for back in [false, true] {
         let mut user = User::conflict(LARGE);
         user.press("2 G w");
-        assert!(user.panes().space_time.rows.follow);
+        assert!(user.panes().of::<SpaceTimePane>().rows.follow);
         user.press("j Enter");
-        assert!(!user.panes().space_time.rows.follow && user.shown() == Screen::SpaceTime);
+        assert!(
+            !user.panes().of::<SpaceTimePane>().rows.follow && user.shown() == Screen::SpaceTime
+        );
         if back {
             user.press("Esc");
-            assert!(user.panes().space_time.rows.follow, "going back restores following");
+            assert!(
+                user.panes().of::<SpaceTimePane>().rows.follow,
+                "going back restores following"
+            );
         }
         command(&mut user, "put z 1 @R3");
         assert!(at_the_end(&user)[1]);
@@ -89,9 +99,12 @@ fn continuing_or_going_back_after_a_link_resumes_following() {
 fn the_target_of_a_link_stays_until_the_user_acts() {
     let mut user = User::conflict(LARGE);
     user.press("2 k k w j Enter");
-    let target = user.panes().space_time.rows.entry(user.view()).map(|entry| entry.id);
+    let target = user.panes().of::<SpaceTimePane>().rows.entry(user.view()).map(|entry| entry.id);
     user.meanwhile(&["put z 1 @R3", "settle"]);
-    assert_eq!(user.panes().space_time.rows.entry(user.view()).map(|entry| entry.id), target);
+    assert_eq!(
+        user.panes().of::<SpaceTimePane>().rows.entry(user.view()).map(|entry| entry.id),
+        target
+    );
     command(&mut user, "put z 2 @R3");
     assert_eq!(at_the_end(&user), [true; 2]);
 }

@@ -10,7 +10,9 @@ use epaxos_screens::ids::PaneId;
 use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::pane_key::PaneKey;
+use epaxos_screens::panes::messages::MessagesPane;
 use epaxos_screens::panes::messages::deliverables::Deliverable;
+use epaxos_screens::panes::trace::TracePane;
 use epaxos_screens::screen_event::ScreenEvent;
 use proptest::prelude::*;
 
@@ -23,7 +25,7 @@ use crate::{LARGE, SMALL};
 
 /// Returns the name of the selected message.
 fn selected(user: &User) -> String {
-    match user.panes().messages.list.selected() {
+    match user.panes().of::<MessagesPane>().list.selected() {
         Some(Deliverable::Message(id)) => id.to_string(),
         other => panic!("no message is selected but {other:?}"),
     }
@@ -77,25 +79,35 @@ fn a_timer_selected_by_default_yields_to_messages() {
     cluster.run(&["pause", "put x 1"]);
     let mut user = User::with(cluster, LARGE);
     user.press("d");
-    assert_eq!(user.panes().messages.list.selected(), Some(Deliverable::Timer(ReplicaId(0))));
+    assert_eq!(
+        user.panes().of::<MessagesPane>().list.selected(),
+        Some(Deliverable::Timer(ReplicaId(0)))
+    );
     user.press("i");
     user.type_in("put y 2 @R1");
     user.press("Enter Esc");
     assert_eq!(selected(&user), "R1-0");
     user.press("G");
-    let timer = user.panes().messages.list.selected();
+    let timer = user.panes().of::<MessagesPane>().list.selected();
     assert_eq!(timer, Some(Deliverable::Timer(ReplicaId(1))));
     user.press("i");
     user.type_in("put z 3 @R2");
     user.press("Enter Esc");
-    assert_eq!(user.panes().messages.list.selected(), timer, "the user has selected this timer");
+    assert_eq!(
+        user.panes().of::<MessagesPane>().list.selected(),
+        timer,
+        "the user has selected this timer"
+    );
 }
 
 #[test]
 fn enter_fires_a_timer_of_a_paused_cluster() {
     let mut user = User::held(LARGE);
     user.press("G");
-    assert_eq!(user.panes().messages.list.selected(), Some(Deliverable::Timer(ReplicaId(4))));
+    assert_eq!(
+        user.panes().of::<MessagesPane>().list.selected(),
+        Some(Deliverable::Timer(ReplicaId(4)))
+    );
     let steps = user.cluster.view().log.len();
     user.press("d");
     assert!(user.text().contains("a timer can only be fired"));
@@ -123,32 +135,38 @@ fn keys_hold_release_pause_and_run() {
 fn scrolling_back_stops_following_and_the_end_resumes_it() {
     let mut user = User::conflict(LARGE);
     user.focus(PaneId::Trace);
-    assert!(user.panes().trace.list.follow);
+    assert!(user.panes().of::<TracePane>().list.follow);
     user.press("k k");
-    assert!(!user.panes().trace.list.follow);
-    let seen = user.panes().trace.list.selected(user.view()).map(|line| line.n);
+    assert!(!user.panes().of::<TracePane>().list.follow);
+    let seen = user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n);
     user.meanwhile(&["put z 1", "settle"]);
-    assert_eq!(user.panes().trace.list.selected(user.view()).map(|line| line.n), seen);
+    assert_eq!(user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n), seen);
     user.press("G");
-    assert!(user.panes().trace.list.follow);
+    assert!(user.panes().of::<TracePane>().list.follow);
 }
 
 #[test]
 fn the_filter_applies_while_the_user_types() {
     let mut user = User::conflict(LARGE);
-    let all = user.panes().trace.list.len(user.view());
+    let all = user.panes().of::<TracePane>().list.len(user.view());
     user.press("Tab /");
     user.type_in("event:status");
-    let some = user.panes().trace.list.len(user.view());
+    let some = user.panes().of::<TracePane>().list.len(user.view());
     assert!(0 < some && some < all);
     user.press("Enter");
-    assert_eq!((user.app.mode(), user.panes().trace.list.len(user.view())), (Mode::Normal, some));
+    assert_eq!(
+        (user.app.mode(), user.panes().of::<TracePane>().list.len(user.view())),
+        (Mode::Normal, some)
+    );
     user.press("i");
     user.type_in("put x 3");
     user.press("Enter Esc");
-    assert!(user.panes().trace.list.len(user.view()) > some, "new lines pass the filter too");
+    assert!(
+        user.panes().of::<TracePane>().list.len(user.view()) > some,
+        "new lines pass the filter too"
+    );
     user.press("Esc");
-    assert!(!user.panes().trace.list.is_filtered());
+    assert!(!user.panes().of::<TracePane>().list.is_filtered());
 }
 
 #[test]

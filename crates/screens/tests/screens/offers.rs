@@ -12,6 +12,7 @@ use epaxos_screens::context::faults::is_faulty;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::ids::{PaneId, Screen};
 use epaxos_screens::offer::{Offer, OfferAction};
+use epaxos_screens::panes::faults::FaultsPane;
 use epaxos_screens::render::offers;
 use epaxos_screens::screen_event::ScreenEvent;
 
@@ -106,7 +107,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         });
         commands.filter(|it| it.starts_with(start)).count()
     };
-    let link = before.panes().faults.link_cell;
+    let link = before.panes().of::<FaultsPane>().link_cell;
     match offer.label.trim_start_matches("→ ").trim_start_matches("Type ") {
         name if is_tab(offer) => after.shown().name() == name,
         "pause" | "holds every message" => conditions.paused,

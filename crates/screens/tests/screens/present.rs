@@ -7,6 +7,7 @@ use epaxos_core::observe::view::ReplicaView;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 use epaxos_screens::ids::PaneId;
+use epaxos_screens::panes::trace::TracePane;
 use fastrand::Rng;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -314,7 +315,7 @@ fn now_and_each_action_release_a_clicked_trace_but_a_pause_does_not() {
         assert!(viewer.user.text().contains("Trace: view held, [$] now"), "{}", viewer.user.text());
         viewer.enter(line);
         let stays = ["pause", "status"].contains(&line);
-        assert_eq!(viewer.user.panes().trace.list.follow, !stays, "{line}");
+        assert_eq!(viewer.user.panes().of::<TracePane>().list.follow, !stays, "{line}");
         assert!(!viewer.user.text().contains("no effect"), "{}", viewer.user.text());
     }
     Viewer::new(5, SMALL, &["now"]).watch_for("this is the live cluster", 0);

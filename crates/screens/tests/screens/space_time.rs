@@ -4,6 +4,7 @@ use epaxos_core::explain::proposal;
 use epaxos_core::observe::log::instance_of;
 use epaxos_protocol::message::Message;
 use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::panes::space_time::SpaceTimePane;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
@@ -85,52 +86,56 @@ fn the_causal_cone_dims_only_concurrent_events() {
 #[test]
 fn hiding_a_lane_hides_its_events_and_keeps_messages_through_it() {
     let mut user = open(ScriptedCluster::conflict(), (120, 40));
-    let all = user.panes().space_time.rows.rows().len();
+    let all = user.panes().of::<SpaceTimePane>().rows.rows().len();
     // R1 sends only replies. Without its lane, R4 receives the reply to its own PreAccept via R1.
     user.press("l H");
-    assert!(user.panes().space_time.rows.rows().len() < all);
+    assert!(user.panes().of::<SpaceTimePane>().rows.rows().len() < all);
     let screen = user.text();
     assert!(screen.contains("without R1"), "{screen}");
     assert!(!screen.lines().nth(3).unwrap().contains("R1"));
     assert!(screen.contains("via R1"), "{screen}");
     user.press("A");
-    assert_eq!(user.panes().space_time.rows.rows().len(), all);
+    assert_eq!(user.panes().of::<SpaceTimePane>().rows.rows().len(), all);
     // One lane always remains.
     user.press("H H H H H H H");
-    assert_eq!(user.panes().space_time.rows.lanes(5).len(), 1);
+    assert_eq!(user.panes().of::<SpaceTimePane>().rows.lanes(5).len(), 1);
 }
 
 #[test]
 fn a_broadcast_is_folded_into_one_row() {
     let mut user = open(ScriptedCluster::after(&["pause", "put x 1 @R0", "step all"]), (120, 40));
-    let all = user.panes().space_time.rows.rows().len();
+    let all = user.panes().of::<SpaceTimePane>().rows.rows().len();
     user.press("b");
-    assert!(user.panes().space_time.rows.rows().len() < all);
+    assert!(user.panes().of::<SpaceTimePane>().rows.rows().len() < all);
     let screen = user.text();
     assert!(screen.contains("Commit x4"), "{screen}");
     user.press("b");
-    assert_eq!(user.panes().space_time.rows.rows().len(), all);
+    assert_eq!(user.panes().of::<SpaceTimePane>().rows.rows().len(), all);
 }
 
 #[test]
 fn scrolling_back_stops_following_and_the_end_resumes_it() {
     let mut user = open(ScriptedCluster::after(&["burst 30", "settle"]), (80, 24));
-    assert!(user.panes().space_time.rows.follow);
+    assert!(user.panes().of::<SpaceTimePane>().rows.follow);
     user.press("k k");
-    assert!(!user.panes().space_time.rows.follow);
+    assert!(!user.panes().of::<SpaceTimePane>().rows.follow);
     let screen = user.text();
-    let place = user.panes().space_time.rows.place();
+    let place = user.panes().of::<SpaceTimePane>().rows.place();
     user.meanwhile(&["put z 1", "settle"]);
     assert_eq!(
-        user.panes().space_time.rows.place().selected,
+        user.panes().of::<SpaceTimePane>().rows.place().selected,
         place.selected,
         "the selection stays"
     );
     assert!(user.text().contains("Space-time: view held, [$] now"));
     user.press("1 2");
-    assert_eq!(user.panes().space_time.rows.place().selected, place.selected, "on return too");
+    assert_eq!(
+        user.panes().of::<SpaceTimePane>().rows.place().selected,
+        place.selected,
+        "on return too"
+    );
     user.press("G");
-    assert!(user.panes().space_time.rows.follow);
+    assert!(user.panes().of::<SpaceTimePane>().rows.follow);
     assert_ne!(user.text(), screen);
 }
 
@@ -140,7 +145,8 @@ fn keys_deliver_and_drop_the_selected_duplicate() {
         open(ScriptedCluster::after(&["pause", "put x 1 @R0", "dup R0-1", "dup R0-1"]), (120, 40));
     // Messages in flight follow the last event. The second duplicate is the last one.
     user.press("j j j j");
-    let selected = user.panes().space_time.rows.flight(user.view()).expect("a message").envelope.id;
+    let selected =
+        user.panes().of::<SpaceTimePane>().rows.flight(user.view()).expect("a message").envelope.id;
     assert_eq!(selected.to_string(), "R0-1/2");
     user.press("Enter");
     let left: Vec<String> = user
@@ -155,7 +161,8 @@ fn keys_deliver_and_drop_the_selected_duplicate() {
         "{left:?}"
     );
     user.press("k");
-    let next = user.panes().space_time.rows.flight(user.view()).expect("a message").envelope.id;
+    let next =
+        user.panes().of::<SpaceTimePane>().rows.flight(user.view()).expect("a message").envelope.id;
     user.press("d");
     assert!(user.view().in_flight.get(next).is_none(), "{next} was dropped");
 }
@@ -165,7 +172,7 @@ fn a_click_selects_an_event_and_a_filter_narrows_the_rows() {
     let mut user = open(ScriptedCluster::conflict(), (120, 40));
     let (column, row) = user.find("│ #30 ").expect("an event");
     user.click(column + 20, row);
-    assert_eq!(user.panes().space_time.rows.entry(user.view()).unwrap().id, 30);
+    assert_eq!(user.panes().of::<SpaceTimePane>().rows.entry(user.view()).unwrap().id, 30);
     assert_eq!(user.shown(), Screen::SpaceTime);
     let selected = user.app.context().selection.entry(user.view()).unwrap();
     assert_eq!(user.app.context().selection.instance, instance_of(selected));
@@ -173,14 +180,14 @@ fn a_click_selects_an_event_and_a_filter_narrows_the_rows() {
     user.type_in("kind:Commit");
     user.press("Enter");
     let entries: Vec<u64> =
-        user.panes().space_time.rows.rows().iter().map(|row| row.entry).collect();
+        user.panes().of::<SpaceTimePane>().rows.rows().iter().map(|row| row.entry).collect();
     assert!(!entries.is_empty());
     for id in entries {
         let entry = user.view().log.get(id).unwrap();
         assert!(entry.step.input.message().unwrap().to_string().contains("Commit"), "{entry:?}");
     }
     user.press("Esc");
-    assert!(!user.panes().space_time.rows.is_filtered());
+    assert!(!user.panes().of::<SpaceTimePane>().rows.is_filtered());
     assert_eq!(user.focused(), PaneId::SpaceTime);
 }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_screens::ids::Screen;
+use epaxos_screens::panes::space_time::SpaceTimePane;
 use epaxos_screens::screen_event::ScreenEvent;
 use ratatui::style::Modifier;
 
@@ -125,7 +126,7 @@ fn a_breakpoint_pauses_the_cluster_and_shows_the_step() {
     user.press("2");
     assert_eq!(user.shown(), Screen::SpaceTime);
     let hit = user.view().breakpoint_hit.clone().expect("a breakpoint hit");
-    assert_eq!(user.panes().space_time.rows.entry(user.view()).unwrap().id, hit.entry);
+    assert_eq!(user.panes().of::<SpaceTimePane>().rows.entry(user.view()).unwrap().id, hit.entry);
     assert!(user.text().contains("Commit"));
 }
 

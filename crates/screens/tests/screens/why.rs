@@ -4,6 +4,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_screens::ids::PaneId;
 use epaxos_screens::ids::Screen;
 use epaxos_screens::overlay::Overlay;
+use epaxos_screens::panes::space_time::SpaceTimePane;
 
 use crate::graph;
 use crate::scripted_cluster::ScriptedCluster;
@@ -66,7 +67,7 @@ fn a_clause_leads_to_the_event_that_proves_it() {
     let selected = user.app.context().selection.instance;
     user.press("Enter");
     assert_eq!(user.shown(), Screen::SpaceTime);
-    assert_eq!(user.panes().space_time.rows.entry(user.view()).unwrap().id, entry);
+    assert_eq!(user.panes().of::<SpaceTimePane>().rows.entry(user.view()).unwrap().id, entry);
     user.press("Esc");
     assert_eq!((user.shown(), user.focused()), (Screen::Graph, PaneId::Why));
     assert_eq!(

@@ -36,7 +36,7 @@ fn the_name_of_each_tab_leads_to_its_screen() {
 fn the_title_of_each_pane_leads_to_it() {
     // The panes of sites need a topology, and a lesson has its own command.
     let absent = [PaneId::Sites, PaneId::TimeScale, PaneId::Lesson, PaneId::Why];
-    for pane in PaneId::ALL.into_iter().filter(|pane| !absent.contains(pane)) {
+    for pane in PaneId::ALL.iter().copied().filter(|pane| !absent.contains(pane)) {
         let mut user = User::conflict(LARGE);
         user.press("7");
         let title = user.panes().get(pane).titles()[0];

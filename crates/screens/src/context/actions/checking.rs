@@ -6,6 +6,7 @@ use crate::context::course::active::letters;
 use crate::context::faults::is_faulty;
 use crate::context::player::Ahead;
 use crate::context::showing::Showing;
+use crate::ids::PaneId;
 use crate::shell::action::Action;
 use crate::shell::action::CourseAction;
 use crate::shell::action::PastAction;
@@ -65,6 +66,9 @@ impl Context {
             }
             Action::Player(PlayerAction::Stop) if !is_playing() => {
                 Err("stop works only after play".to_owned())
+            }
+            Action::Screen(ScreenAction::Enlarge(PaneId::Lesson)) if !self.kind.is_course() => {
+                Err("no lesson is open; learn lists them".to_owned())
             }
             // The cluster behind the lessons has a say too.
             Action::Reset if !self.kind.is_course() => self.check_reset(),

@@ -15,6 +15,8 @@ pub(crate) struct LayoutRequest<'a> {
     pub focus: PaneId,
     /// Whether this pane fills the screen.
     pub zoomed: bool,
+    /// That pane, if the screen has no place for it.
+    pub alone: Option<PaneId>,
     /// The number of replicas.
     pub replicas: u16,
     /// Whether presentation mode is on, which needs more lines for messages.
