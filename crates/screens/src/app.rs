@@ -13,6 +13,7 @@ mod waking;
 
 use crate::app::guard::Guard;
 use crate::context::RunKind;
+use crate::context::actions::following::sync_answer;
 use crate::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::context::run_kind::Role;
 use crate::context::{Context, MonitorSettings, Navigation};
@@ -223,7 +224,7 @@ impl App {
         // A request for another position concerns the panes that show it.
         self.screens.follow_display(&self.monitor.context);
         self.follow_navigation();
-        self.monitor.context.sync_answer(matches!(self.overlay, Some(Overlay::Why)));
+        sync_answer(&mut self.monitor.context, matches!(self.overlay, Some(Overlay::Why)));
         self.monitor.context.surface.key_route = self.key_route();
         self.screens.sync(&mut self.monitor.context);
         // The message depends on what the panes select, and their height on the message.

@@ -13,6 +13,12 @@ use crate::context::Navigation;
 use crate::context::RunKind;
 use crate::context::Severity;
 use crate::context::Ticked;
+use crate::context::actions::live::on_reports;
+use crate::context::actions::syncing::sync_derived;
+use crate::context::actions::syncing::tick_run;
+use crate::context::actions::tasks::finish_task;
+use crate::context::actions::timeline::go_to_and_report;
+use crate::context::actions::timeline::open_recording;
 use crate::context::failed_test::FailedTest;
 use crate::context::notice::Notice;
 use crate::context::run_kind::Role;
@@ -63,7 +69,7 @@ impl Monitor {
     /// Replaces the live cluster by a recorded run, and shows its end.
     #[must_use]
     pub fn with_recording(mut self, run_tree: RunTree) -> Self {
-        self.context.open_recording(run_tree);
+        open_recording(&mut self.context, run_tree);
         if !self.context.timeline.is_live() {
             self.context.kind = RunKind::Recording;
         }
@@ -89,7 +95,7 @@ impl Monitor {
         said.extend((!recorded.has_comparable_digests).then(|| OpenedRun::NOT_COMPARED.to_owned()));
         let mut monitor = self.with_recording(recorded.run_tree);
         if at < steps {
-            monitor.context.go_to_and_report(BranchId::MAIN, at);
+            go_to_and_report(&mut monitor.context, BranchId::MAIN, at);
         }
         monitor.notify(said.join("; "), severity);
         monitor
@@ -155,10 +161,10 @@ impl Monitor {
     /// Processes reports of the user's cluster, displayed or not.
     pub(crate) fn on_reports(&mut self, reports: Vec<Report>) {
         if let Some(hidden) = self.behind.iter_mut().find(|cx| cx.kind.role() == Role::Home) {
-            hidden.on_reports(reports);
-            hidden.sync();
+            on_reports(hidden, reports);
+            sync_derived(hidden);
         } else if self.context.kind.role() == Role::Home {
-            self.context.on_reports(reports);
+            on_reports(&mut self.context, reports);
             self.context.feedback.revision += 1;
         }
     }
@@ -166,7 +172,7 @@ impl Monitor {
     /// Processes the time in the user's cluster, if another run covers it.
     pub(crate) fn tick_behind(&mut self, now: Duration) -> Option<(Ticked, &Context)> {
         let hidden = self.behind.iter_mut().find(|cx| cx.kind.role() == Role::Home)?;
-        Some((hidden.tick(now), hidden))
+        Some((tick_run(hidden, now), hidden))
     }
 
     /// Takes a task that the front end will [run](Task::run) on a thread. All others advance with the jobs.
@@ -181,13 +187,13 @@ impl Monitor {
             // The branch belongs to the run of the search. The user must hear of a file at once.
             (Some(hidden), found @ TaskResult::Found(_)) => {
                 hidden.surface.is_user_busy = true;
-                hidden.finish_task(ticket, found);
+                finish_task(hidden, ticket, found);
             }
             (hidden, result) => {
                 if let Some(hidden) = hidden {
                     hidden.jobs.take(|job| job.has_ticket(ticket));
                 }
-                self.context.finish_task(ticket, result);
+                finish_task(&mut self.context, ticket, result);
             }
         }
     }

@@ -10,6 +10,7 @@ use ratatui::widgets::{Block, Clear};
 
 use crate::area::{above_prompt, inner, take_top, window};
 use crate::context::Context;
+use crate::context::actions::questions::move_in_answer;
 use crate::draw::{answer, draw_lines, offers, row_of};
 use crate::glyphs;
 use crate::keys::KeyContext;
@@ -82,7 +83,7 @@ impl Overlay {
                 let rows = most_rows(cx.surface.area).height;
                 output.place.scroll(to.by(usize::from(rows)));
             }
-            Self::Why => cx.move_in_answer(to),
+            Self::Why => move_in_answer(cx, to),
         }
     }
 

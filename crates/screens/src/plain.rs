@@ -10,6 +10,11 @@ use std::mem;
 use std::time::Duration;
 
 use crate::context::RunKind;
+use crate::context::actions::clocks::extend_charts;
+use crate::context::actions::live::on_reports;
+use crate::context::actions::run_until::check_until_idle;
+use crate::context::actions::run_until::give_up_goal;
+use crate::context::actions::syncing::sync_derived;
 use crate::context::notice::AnswerNotice;
 use crate::context::notice::Notice;
 use crate::context::{Context, LessonProgress, Severity};
@@ -129,15 +134,15 @@ impl PlainMonitor {
 
     /// Lets time pass, so that no line waits for ever, and the metrics count idle time too.
     pub fn pass_time(&mut self, time: Duration) {
-        self.monitor.runs_mut().for_each(|cx| cx.extend_charts(time));
+        self.monitor.runs_mut().for_each(|cx| extend_charts(cx, time));
         let cx = &mut self.monitor.context;
-        cx.check_until_idle();
+        check_until_idle(cx);
         // Nobody can cancel a run that will not reach its goal. It has as much time as in a branch.
         self.waited_for_goal =
             if cx.jobs.until().is_some() { self.waited_for_goal + time } else { Duration::ZERO };
         if self.waited_for_goal >= FREE_RUN_MAX {
             self.waited_for_goal = Duration::ZERO;
-            cx.give_up_goal(FREE_RUN_MAX);
+            give_up_goal(cx, FREE_RUN_MAX);
         }
         self.print_notices();
         if !self.is_busy()
@@ -243,7 +248,7 @@ impl PlainMonitor {
         {
             self.said.extend(describe(event, cx.view()));
         }
-        cx.on_reports(vec![report]);
+        on_reports(cx, vec![report]);
         self.said.extend(steps(cx.view(), first));
         if cx.view().conditions.paused != was_paused {
             self.said.push(if was_paused { "Running." } else { "Paused." }.to_owned());
@@ -387,7 +392,7 @@ impl PlainMonitor {
 
     /// Updates what the model derives from the last change, and prints what it has to tell.
     fn settle(&mut self) {
-        self.monitor.context.sync();
+        sync_derived(&mut self.monitor.context);
         self.print_notices();
     }
 

@@ -13,6 +13,8 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Clear;
 
 use crate::area::SizeClass;
+use crate::context::actions::questions::sync_questions;
+use crate::context::actions::syncing::sync_derived;
 use crate::context::selection::Selection;
 use crate::context::{Context, Navigation, Ticked};
 use crate::ids::{PaneId, Screen};
@@ -273,7 +275,7 @@ impl Screens {
 
     /// Updates all panes after a change.
     pub(crate) fn sync(&mut self, cx: &mut Context) {
-        cx.sync();
+        sync_derived(cx);
         self.alone.take_if(|_pane| !self.zoomed);
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
@@ -288,7 +290,7 @@ impl Screens {
             self.panes.get_mut(*id).sync(layout.place(*id, focus), cx);
         }
         cx.selection.focused = self.panes.get(focus).focused_item(cx);
-        cx.sync_questions();
+        sync_questions(cx);
     }
 
     /// Whether a tick changes what the screen shows.

@@ -5,6 +5,7 @@ use ratatui::layout::Position;
 use crate::app::{App, Mode};
 use crate::context::Severity;
 use crate::context::actions::consent;
+use crate::context::actions::consent::give_consent;
 use crate::offer::{Offer, OfferAction};
 use crate::overlay::Overlay;
 use crate::shell::action::Action;
@@ -13,88 +14,84 @@ use crate::shell::line::Line;
 use crate::shell::pane_key::EditKey;
 use crate::shell::row::Row;
 
-impl App {
-    /// Performs an offer. On a cluster in other processes, one that writes or breaks something needs a
-    /// second click.
-    pub(crate) fn accept(&mut self, offer: &Offer) {
-        let typed = match &offer.action {
-            OfferAction::Type(typed) => &typed[..],
-            _ => &[],
-        };
-        let parsed = typed.iter().filter_map(|text| self.monitor.parse(text).transpose());
-        let lines: Vec<Line> = match parsed.collect() {
-            Ok(lines) => lines,
-            Err(sentence) => return self.monitor.context.notify(sentence, Severity::Bad),
-        };
-        let changes =
-            |line: &Line| line.action.script().is_some_and(|command| !command.is_read_only());
-        let is_harmful = lines.iter().any(changes) || offer.is(ScreenAction::CrashOrRestart);
-        let is_live = self.monitor.context.showing().is_live();
-        let is_confirmed = self.guard.asked_about_click.take().as_ref() == Some(offer);
-        if is_harmful && is_live && self.monitor.context.is_elsewhere() && !is_confirmed {
-            self.guard.asked_about_click = Some(offer.clone());
-            let question = "the cluster runs in other processes; click again to go ahead";
-            return self.monitor.context.notify(question, Severity::Bad);
+/// Performs an offer. On a cluster in other processes, one that writes or breaks something needs a
+/// second click.
+pub(crate) fn accept(app: &mut App, offer: &Offer) {
+    let typed = match &offer.action {
+        OfferAction::Type(typed) => &typed[..],
+        _ => &[],
+    };
+    let parsed = typed.iter().filter_map(|text| app.monitor.parse(text).transpose());
+    let lines: Vec<Line> = match parsed.collect() {
+        Ok(lines) => lines,
+        Err(sentence) => return app.monitor.context.notify(sentence, Severity::Bad),
+    };
+    let changes = |line: &Line| line.action.script().is_some_and(|command| !command.is_read_only());
+    let is_harmful = lines.iter().any(changes) || offer.is(ScreenAction::CrashOrRestart);
+    let is_live = app.monitor.context.showing().is_live();
+    let is_confirmed = app.guard.asked_about_click.take().as_ref() == Some(offer);
+    if is_harmful && is_live && app.monitor.context.is_elsewhere() && !is_confirmed {
+        app.guard.asked_about_click = Some(offer.clone());
+        let question = "the cluster runs in other processes; click again to go ahead";
+        return app.monitor.context.notify(question, Severity::Bad);
+    }
+    let disturbs = lines.iter().filter_map(|line| line.action.script()).any(consent::disturbs);
+    if is_confirmed && (disturbs || offer.is(ScreenAction::CrashOrRestart)) {
+        give_consent(&mut app.monitor.context);
+    }
+    match &offer.action {
+        OfferAction::Execute(command) => {
+            app.close_window_for(command);
+            execute_clicked(app, command);
         }
-        let disturbs = lines.iter().filter_map(|line| line.action.script()).any(consent::disturbs);
-        if is_confirmed && (disturbs || offer.is(ScreenAction::CrashOrRestart)) {
-            self.monitor.context.give_consent();
+        OfferAction::ExecuteInPane(command) => {
+            app.overlay = None;
+            point_at_panes(app);
+            app.screens.focus_at(Position::new(offer.area.x, offer.area.y), &app.monitor.context);
+            app.settle();
+            execute_clicked(app, command);
         }
-        match &offer.action {
-            OfferAction::Execute(command) => {
-                self.close_window_for(command);
-                self.execute_clicked(command);
-            }
-            OfferAction::ExecuteInPane(command) => {
-                self.overlay = None;
-                self.point_at_panes();
-                self.screens
-                    .focus_at(Position::new(offer.area.x, offer.area.y), &self.monitor.context);
-                self.settle();
-                self.execute_clicked(command);
-            }
-            OfferAction::Type(typed) => {
-                self.execute_lines(lines);
-                self.echo(typed);
-            }
-            OfferAction::Choose(index) => {
-                if let Some(Overlay::Palette(palette)) = &mut self.overlay {
-                    palette.place.selected = *index;
-                    self.execute(EditKey::Enter);
-                }
+        OfferAction::Type(typed) => {
+            app.execute_lines(lines);
+            echo(app, typed);
+        }
+        OfferAction::Choose(index) => {
+            if let Some(Overlay::Palette(palette)) = &mut app.overlay {
+                palette.place.selected = *index;
+                app.execute(EditKey::Enter);
             }
         }
     }
+}
 
-    /// Prepares for a click into a pane. It ends the editing of a filter, and leaves the prompt its keys.
-    pub(crate) fn point_at_panes(&mut self) {
-        self.pointer.has_pointed = true;
-        if self.mode != Mode::Prompt {
-            self.mode = Mode::Normal;
-        }
+/// Prepares for a click into a pane. It ends the editing of a filter, and leaves the prompt its keys.
+pub(crate) fn point_at_panes(app: &mut App) {
+    app.pointer.has_pointed = true;
+    if app.mode != Mode::Prompt {
+        app.mode = Mode::Normal;
     }
+}
 
-    /// Performs the action of a click.
-    fn execute_clicked(&mut self, action: &Action) {
-        self.execute(action.clone());
-        if !self.echo_submitted() {
-            self.pointer.echoed = Row::of_key(action).map(|row| row.name().to_owned());
-        }
+/// Performs the action of a click.
+fn execute_clicked(app: &mut App, action: &Action) {
+    app.execute(action.clone());
+    if !echo_submitted(app) {
+        app.pointer.echoed = Row::of_key(action).map(|row| row.name().to_owned());
     }
+}
 
-    /// Shows the script commands that the present click has caused. Returns whether there are any.
-    pub(crate) fn echo_submitted(&mut self) -> bool {
-        let lines: Vec<String> =
-            self.monitor.context.feedback.submitted.iter().map(ToString::to_string).collect();
-        self.echo(&lines);
-        !lines.is_empty()
-    }
+/// Shows the script commands that the present click has caused. Returns whether there are any.
+pub(crate) fn echo_submitted(app: &mut App) -> bool {
+    let lines: Vec<String> =
+        app.monitor.context.feedback.submitted.iter().map(ToString::to_string).collect();
+    echo(app, &lines);
+    !lines.is_empty()
+}
 
-    /// Shows the lines that a click stands for, and adds them to the history.
-    fn echo(&mut self, lines: &[String]) {
-        for line in lines {
-            self.prompt.remember(line);
-        }
-        self.pointer.echoed = (!lines.is_empty()).then(|| lines.join("; "));
+/// Shows the lines that a click stands for, and adds them to the history.
+fn echo(app: &mut App, lines: &[String]) {
+    for line in lines {
+        app.prompt.remember(line);
     }
+    app.pointer.echoed = (!lines.is_empty()).then(|| lines.join("; "));
 }

@@ -3,6 +3,7 @@
 use std::mem;
 
 use crate::app::{App, Mode};
+use crate::context::actions::lesson_step::finish_film;
 use crate::overlay::Overlay;
 use crate::shell::action::Action;
 use crate::shell::action::CourseAction;
@@ -94,7 +95,7 @@ impl App {
             self.overlay = None;
         }
         if self.monitor.context.is_film_playing() && !line.action.is_of_player() {
-            self.monitor.context.finish_film();
+            finish_film(&mut self.monitor.context);
         }
         self.monitor.check_line(&line, self.allows(&line.action))?;
         self.monitor.context.feedback.clear_message();

@@ -6,6 +6,12 @@ use crate::context::Context;
 use crate::context::Navigation;
 use crate::context::Severity;
 use crate::context::actions::checking::Obstacle;
+use crate::context::actions::jobs::stop_replay;
+use crate::context::actions::playback::set_presenting;
+use crate::context::actions::questions::follow_link;
+use crate::context::actions::submitting::submit;
+use crate::context::actions::submitting::trigger;
+use crate::context::actions::tasks::start_export;
 use crate::effect::UiEffect;
 use crate::ids::Screen;
 use crate::keys::KeyContext;
@@ -55,7 +61,7 @@ impl App {
                 (PaneKey::Go(to), Some(overlay)) => overlay.go(to, cx),
                 _ => self.screens.handle(key, cx),
             },
-            Action::Export(export) => cx.start_export(export, self.screens.diagram(cx)),
+            Action::Export(export) => start_export(cx, export, self.screens.diagram(cx)),
             action => perform_in_monitor(self, action)?,
         }
         self.follow_run();
@@ -109,7 +115,7 @@ fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
             if app.screens.shown == Screen::Overview {
                 app.screens.show_all_panes();
             }
-            cx.set_presenting(!cx.settings.presenting);
+            set_presenting(cx, !cx.settings.presenting);
         }
         ScreenAction::FocusNext => app.screens.move_focus(1, cx),
         ScreenAction::FocusBack => app.screens.move_focus(-1, cx),
@@ -137,13 +143,13 @@ fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
             cx.notify(format!("theme: {}", cx.theme().name()), Severity::Plain);
         }
         ScreenAction::Why => show_answer(app),
-        ScreenAction::FollowLink => cx.follow_link(),
+        ScreenAction::FollowLink => follow_link(cx),
         ScreenAction::Legend => {
             let lines = glossary::explain(app.screens.titles(cx));
             app.monitor.show_window("legend".to_owned(), lines);
         }
-        ScreenAction::Wake => cx.submit(ScriptCommand::Wake { replica: cx.selection.replica() }),
-        ScreenAction::CrashOrRestart => cx.submit(cx.selection.crash_or_restart(cx.view())),
+        ScreenAction::Wake => submit(cx, ScriptCommand::Wake { replica: cx.selection.replica() }),
+        ScreenAction::CrashOrRestart => submit(cx, cx.selection.crash_or_restart(cx.view())),
         ScreenAction::Copy => {
             let text = app.text_to_copy().filter(|text| !text.is_empty());
             let text = text.ok_or("nothing is selected here to copy")?;
@@ -165,7 +171,7 @@ fn show_screen(app: &mut App, screen: Screen) {
     let cx = &mut app.monitor.context;
     // The stage takes the place of the overview.
     if screen == Screen::Overview && cx.settings.presenting {
-        cx.set_presenting(false);
+        set_presenting(cx, false);
     }
     if let Some(way_back) = cx.way_back.filter(|_kind| leaves_lesson) {
         let home = cx.offer(Action::NOW, format!("returns to {}", way_back.name()));
@@ -177,7 +183,7 @@ fn show_stage(app: &mut App) {
     leave_list(app);
     app.screens.switch_to(Screen::Overview);
     if !app.monitor.context.settings.presenting {
-        app.monitor.context.set_presenting(true);
+        set_presenting(&mut app.monitor.context, true);
     }
 }
 
@@ -266,7 +272,7 @@ fn enter(app: &mut App) -> Result<(), String> {
     match app.mode {
         Mode::Prompt if app.is_at_empty_prompt() => {
             if let Some(input) = app.monitor.context.chosen_input() {
-                app.monitor.context.trigger(input);
+                trigger(&mut app.monitor.context, input);
             } else if app.enter_steps() {
                 app.perform(PlayerAction::Step.into())?;
             }
@@ -283,7 +289,7 @@ fn back(app: &mut App) -> Result<(), String> {
     if app.overlay.take().is_some() {
         return Ok(());
     }
-    if let Some(job) = app.monitor.context.stop_replay() {
+    if let Some(job) = stop_replay(&mut app.monitor.context) {
         app.monitor.context.notify(format!("{job}; stopped"), Severity::Plain);
         return Ok(());
     }

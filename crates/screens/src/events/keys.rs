@@ -8,6 +8,12 @@ use crate::app::typing::word::{Names, Word};
 use crate::app::typing::{Risk, Stroke, StrokeVerdict, Typing};
 use crate::app::{App, Mode};
 use crate::context::Navigation;
+use crate::context::actions::consent::give_consent;
+use crate::context::actions::jobs::can_cancel;
+use crate::context::actions::lesson_step::finish_film;
+use crate::context::actions::player::waits_for_release;
+use crate::context::actions::viewpoint::return_to;
+use crate::context::actions::viewpoint::viewpoint;
 use crate::context::course::active::ActiveLesson;
 use crate::context::key_route::KeyHolder;
 use crate::context::{MonitorSettings, Severity};
@@ -41,7 +47,7 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
         app.guard.has_strayed = false;
         return app.overwrite_line("", 0);
     }
-    if cancels && app.monitor.context.can_cancel() {
+    if cancels && can_cancel(&app.monitor.context) {
         return app.execute(Action::Cancel);
     }
     // No command begins with a sign of the player, so after a refused line it acts as a key.
@@ -93,7 +99,8 @@ fn press(app: &mut App, event: KeyEvent) {
 fn execute(app: &mut App, action: Action) {
     app.close_window_for(&action);
     // A held key repeats. The same line is typed only once.
-    if action != Action::STEP_ALL || !app.monitor.context.waits_for_release(Action::STEP_ALL) {
+    if action != Action::STEP_ALL || !waits_for_release(&mut app.monitor.context, Action::STEP_ALL)
+    {
         app.execute(action);
     }
 }
@@ -150,7 +157,7 @@ fn is_key_of_lesson(app: &App, event: &KeyEvent) -> bool {
 
 fn before_letter(app: &App) -> Box<BeforeLetter> {
     Box::new(BeforeLetter {
-        viewpoint: app.monitor.context.viewpoint(),
+        viewpoint: viewpoint(&app.monitor.context),
         screens: app.screens.save(),
         window: app.overlay.clone(),
         progress: app.monitor.context.settings.lessons.clone(),
@@ -162,11 +169,11 @@ fn before_letter(app: &App) -> Box<BeforeLetter> {
 /// Takes back the first letter of a text, and puts the text at the prompt.
 fn continue_at_prompt(app: &mut App, text: &str) {
     if let Some(before) = app.guard.before.take() {
-        app.monitor.context.return_to(before.viewpoint);
+        return_to(&mut app.monitor.context, before.viewpoint);
         app.monitor.context.feedback.navigation.retain(|to| *to != Navigation::TextStart);
         app.screens.restore(before.screens);
         if before.was_film_playing {
-            app.monitor.context.finish_film();
+            finish_film(&mut app.monitor.context);
         }
         app.monitor.context.settings.lessons = before.progress;
         app.overlay = before.window;
@@ -277,7 +284,7 @@ fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
                     ask(app, command, "the cluster runs in other processes");
                 } else {
                     if is_doubtful && command == Action::Screen(ScreenAction::CrashOrRestart) {
-                        app.monitor.context.give_consent();
+                        give_consent(&mut app.monitor.context);
                     }
                     execute(app, command);
                 }

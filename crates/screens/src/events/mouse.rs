@@ -2,7 +2,11 @@
 
 use ratatui::layout::Position;
 
+use crate::app::clicks::accept;
+use crate::app::clicks::echo_submitted;
+use crate::app::clicks::point_at_panes;
 use crate::app::{App, Mode};
+use crate::context::actions::timeline::go_to_and_report;
 use crate::context::{Navigation, Severity};
 use crate::ids::PaneId;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
@@ -33,7 +37,7 @@ pub(super) fn on_mouse(app: &mut App, event: MouseEvent, offer: Option<Offer>) {
     }
     if let Some(offer) = offer {
         app.pointer.clicked = None;
-        return app.accept(&offer);
+        return accept(app, &offer);
     }
     match event.kind {
         MouseEventKind::ScrollUp => scroll(app, at, Movement::Up),
@@ -84,7 +88,7 @@ fn seek(app: &mut App, step: u64) {
     {
         return cx.notify(format!("the replay ends before that moment: {ended}"), Severity::Bad);
     }
-    cx.go_to_and_report(branch, step);
+    go_to_and_report(cx, branch, step);
     let destination = step.checked_sub(1).map_or("start".to_owned(), |last| format!("#{last}"));
     app.pointer.echoed = Some(format!("goto {destination}"));
 }
@@ -141,7 +145,7 @@ fn click(app: &mut App, at: Position) {
     {
         seek(app, step);
     } else if let Some(pane) = layout.pane_at(at) {
-        app.point_at_panes();
+        point_at_panes(app);
         let item = app.screens.click(at, &mut app.monitor.context);
         // A whole column of the logs stands for its replica.
         let is_on_log = pane == PaneId::Logs && layout.place(pane, pane).rows(0).contains(at);
@@ -158,7 +162,7 @@ fn click(app: &mut App, at: Position) {
             app.pointer.clicked = None;
             app.execute(PaneKey::Open);
         }
-        app.echo_submitted();
+        echo_submitted(app);
     }
 }
 

@@ -2,8 +2,11 @@
 //! [`Outline`](crate::outline::Outline). A [`Frame`](ScreenEvent::Frame) event must follow each call that
 //! changes the app, and returns its effects.
 
+use crate::app::clicks::accept;
 use crate::app::{App, Mode};
 use crate::context::Navigation;
+use crate::events::process;
+use crate::events::steer_demo;
 use crate::ids::{PaneId, Screen};
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::offer::Offer;
@@ -23,7 +26,7 @@ impl App {
         if self.monitor.context.is_in_demo()
             && let Some(control) = offer.command().filter(|command| command.is_of_player())
         {
-            return self.steer_demo(control.clone());
+            return steer_demo(self, control.clone());
         }
         if !matches!(region, Region::Playback | Region::Window) {
             self.interrupt();
@@ -37,7 +40,7 @@ impl App {
         self.pointer.clicked = None;
         self.monitor.context.playback.release_step_key();
         self.monitor.context.feedback.submitted.clear();
-        self.accept(offer);
+        accept(self, offer);
         // The window of a button gets the focus, so that a screen reader reads it.
         if region != Region::Window && matches!(self.overlay, Some(Overlay::Why)) {
             self.mode = Mode::Normal;
@@ -75,10 +78,10 @@ impl App {
             && was_at_end
             && cursor == text.chars().count()
         {
-            return self.process(ScreenEvent::Key(KeyEvent::new(
-                KeyCode::Char(typed),
-                KeyModifiers::NONE,
-            )));
+            return process(
+                self,
+                ScreenEvent::Key(KeyEvent::new(KeyCode::Char(typed), KeyModifiers::NONE)),
+            );
         }
         self.interrupt();
         self.overwrite_line(text, cursor);
@@ -135,7 +138,7 @@ impl App {
 
     /// Does what precedes any input, such as the end of the demo.
     fn interrupt(&mut self) {
-        self.process(ScreenEvent::Paste(String::new()));
+        process(self, ScreenEvent::Paste(String::new()));
     }
 
     /// Returns the line that keys edit now.

@@ -3,11 +3,26 @@
 use crate::context::Context;
 use crate::context::LessonProgress;
 use crate::context::RunKind;
+use crate::context::actions::lessons::answer_question;
+use crate::context::actions::lessons::choose_challenge;
+use crate::context::actions::lessons::choose_lesson;
+use crate::context::actions::lessons::go_on;
+use crate::context::actions::lessons::list_challenges;
+use crate::context::actions::lessons::open_lessons;
+use crate::context::actions::lessons::open_list;
+use crate::context::actions::lessons::return_to_lesson;
+use crate::context::actions::lessons::start_again;
+use crate::context::actions::lessons::turn_pages_back;
+use crate::context::actions::past::take_back;
+use crate::context::actions::typed::execute_script;
 use crate::context::challenge::ActiveChallenge;
 use crate::context::course::list::Listed;
 use crate::context::run_kind::Role;
 use crate::effect::UiEffect;
 use crate::monitor::Monitor;
+use crate::monitor::runs::bring_forward;
+use crate::monitor::runs::cover;
+use crate::monitor::runs::new_run;
 use crate::shell::action::CourseAction;
 use crate::shell::action::Onward;
 use epaxos_core::lesson::Lesson;
@@ -21,75 +36,20 @@ impl Monitor {
         let cx = &mut self.context;
         cx.kind = RunKind::Course;
         cx.way_back = cx.settings.starts_clusters.then(RunKind::default);
-        cx.open_lessons(lessons, chosen);
+        open_lessons(cx, lessons, chosen);
         self
     }
 
     /// Lists the built-in challenges among those lessons.
     #[must_use]
     pub fn with_challenges(mut self) -> Self {
-        self.context.list_challenges();
+        list_challenges(&mut self.context);
         self
-    }
-
-    pub(super) fn follow_course(&mut self, action: CourseAction) -> Result<(), String> {
-        let has_course = self.has_course();
-        let cx = &mut self.context;
-        let offered = cx.course.shown_challenge().map(ActiveChallenge::onward);
-        match action {
-            CourseAction::Learn(name) => match cx.settings.find_lesson(&name) {
-                None if !name.is_empty() => self.take_challenge(&name),
-                chosen => self.learn(chosen),
-            },
-            CourseAction::Return | CourseAction::List if !has_course => self.learn(None),
-            CourseAction::Return => self.show_course().return_to_lesson(),
-            CourseAction::List => self.show_course().open_list(),
-            CourseAction::NextOr(command)
-                if !cx.kind.is_course()
-                    || matches!(offered, Some(Onward::Hint | Onward::Solution)) =>
-            {
-                cx.execute_script(command)?;
-            }
-            CourseAction::Onward(Onward::Solution) if offered == Some(Onward::Hint) => {
-                return Err("the solution follows the last hint; type hint".to_owned());
-            }
-            CourseAction::Onward(wanted) if offered != Some(wanted) => {
-                let offered = offered.unwrap_or(wanted);
-                return Err(format!(
-                    "there is no {} now; type {}",
-                    wanted.label(),
-                    offered.label()
-                ));
-            }
-            CourseAction::Next | CourseAction::NextOr(_) | CourseAction::Onward(_) => cx.go_on(),
-            CourseAction::Previous => cx.turn_pages_back(1),
-            CourseAction::Answer(choice) => cx.answer_question(choice.into()),
-            CourseAction::Again => cx.start_again(),
-            CourseAction::Undo => cx.take_back(1),
-            CourseAction::HandIn => cx.feedback.effects.push(UiEffect::HandIn),
-        }
-        Ok(())
-    }
-
-    fn has_course(&self) -> bool {
-        self.behind.iter().chain([&self.context]).any(|cx| cx.kind.is_course())
-    }
-
-    /// Shows the run of the course, which is empty at first. The cluster waits behind it.
-    fn show_course(&mut self) -> &mut Context {
-        if !self.has_course() {
-            let config = ClusterConfig::new(self.context.view().config.replicas());
-            let mut run = self.new_run(RunKind::Course, config);
-            run.settings.presenting &= !run.front_end().is_in_browser();
-            self.cover(run);
-        }
-        self.bring_forward(Role::Course);
-        &mut self.context
     }
 
     /// Takes the lesson with this index, or lists the lessons: the built-in ones, and then those of the settings.
     pub fn learn(&mut self, chosen: Option<usize>) {
-        self.show_course().choose_lesson(chosen);
+        choose_lesson(show_course(self), chosen);
     }
 
     /// Lists the challenges without the lessons.
@@ -111,7 +71,7 @@ impl Monitor {
         if let Some(index) =
             cx.course.lessons.as_ref().and_then(|lessons| lessons.find_challenge(&name))
         {
-            cx.choose_challenge(index);
+            choose_challenge(cx, index);
         }
     }
 
@@ -127,4 +87,54 @@ impl Monitor {
             cx.course.adopt_progress(&cx.settings);
         }
     }
+}
+
+pub(super) fn follow_course(monitor: &mut Monitor, action: CourseAction) -> Result<(), String> {
+    let has_course = has_course(monitor);
+    let cx = &mut monitor.context;
+    let offered = cx.course.shown_challenge().map(ActiveChallenge::onward);
+    match action {
+        CourseAction::Learn(name) => match cx.settings.find_lesson(&name) {
+            None if !name.is_empty() => monitor.take_challenge(&name),
+            chosen => monitor.learn(chosen),
+        },
+        CourseAction::Return | CourseAction::List if !has_course => monitor.learn(None),
+        CourseAction::Return => return_to_lesson(show_course(monitor)),
+        CourseAction::List => open_list(show_course(monitor)),
+        CourseAction::NextOr(command)
+            if !cx.kind.is_course() || matches!(offered, Some(Onward::Hint | Onward::Solution)) =>
+        {
+            execute_script(cx, command)?;
+        }
+        CourseAction::Onward(Onward::Solution) if offered == Some(Onward::Hint) => {
+            return Err("the solution follows the last hint; type hint".to_owned());
+        }
+        CourseAction::Onward(wanted) if offered != Some(wanted) => {
+            let offered = offered.unwrap_or(wanted);
+            return Err(format!("there is no {} now; type {}", wanted.label(), offered.label()));
+        }
+        CourseAction::Next | CourseAction::NextOr(_) | CourseAction::Onward(_) => go_on(cx),
+        CourseAction::Previous => turn_pages_back(cx, 1),
+        CourseAction::Answer(choice) => answer_question(cx, choice.into()),
+        CourseAction::Again => start_again(cx),
+        CourseAction::Undo => take_back(cx, 1),
+        CourseAction::HandIn => cx.feedback.effects.push(UiEffect::HandIn),
+    }
+    Ok(())
+}
+
+fn has_course(monitor: &Monitor) -> bool {
+    monitor.behind.iter().chain([&monitor.context]).any(|cx| cx.kind.is_course())
+}
+
+/// Shows the run of the course, which is empty at first. The cluster waits behind it.
+fn show_course(monitor: &mut Monitor) -> &mut Context {
+    if !has_course(monitor) {
+        let config = ClusterConfig::new(monitor.context.view().config.replicas());
+        let mut run = new_run(monitor, RunKind::Course, config);
+        run.settings.presenting &= !run.front_end().is_in_browser();
+        cover(monitor, run);
+    }
+    bring_forward(monitor, Role::Course);
+    &mut monitor.context
 }

@@ -1,5 +1,7 @@
 //! The links of a web page: the place that the visitor is at, and a run within its lesson.
 
+use crate::context::actions::challenge::show_received;
+use crate::context::actions::lessons::play_page;
 use crate::context::course::list::Listed;
 use crate::monitor::Monitor;
 use epaxos_core::lesson::BUILT_IN;
@@ -9,7 +11,7 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 impl Monitor {
     /// Returns the end of a link to the demo, the list, the lesson or the cluster on the screen.
     pub fn place(&self) -> String {
-        if let Some(lesson) = self.linked_lesson() {
+        if let Some(lesson) = linked_lesson(self) {
             return format!("#lesson={}", lesson.name);
         }
         let place = match self.context.course.listed() {
@@ -34,7 +36,7 @@ impl Monitor {
         let fragment = link::fragment_of(&cx.timeline.run_tree, branch, at)?;
         // A run under the real rule is no attempt at its challenge.
         let belongs = cx.course.challenge.is_none() || cx.challenge_in_force().is_some();
-        Ok(match self.linked_lesson() {
+        Ok(match linked_lesson(self) {
             Some(lesson) if belongs => lesson.added_to(&fragment),
             _ => fragment,
         })
@@ -51,17 +53,6 @@ impl Monitor {
         }
     }
 
-    fn linked_lesson(&self) -> Option<LinkedLesson> {
-        if let Some(name) = self.shown_challenge() {
-            return Some(LinkedLesson::new(name.to_owned(), None));
-        }
-        let active = self.context.lesson()?;
-        let own = active.index.checked_sub(BUILT_IN.len());
-        let own = own.and_then(|index| self.context.settings.own_lessons.get(index));
-        let name = own.map_or_else(|| (active.index + 1).to_string(), |(name, _)| name.clone());
-        Some(LinkedLesson::new(name, Some(active.page + 1)))
-    }
-
     /// Opens the lesson or the challenge of a link. Returns false if the monitor has no such one.
     pub fn open_linked(&mut self, linked: &LinkedLesson) -> bool {
         if let Some(index) = self.context.settings.find_lesson(&linked.name) {
@@ -69,7 +60,7 @@ impl Monitor {
             if let Some((step, active)) = linked.step.zip(self.context.lesson()) {
                 // It stops before the summary, which would record a score.
                 let page = step.min(active.lesson.steps.len()).saturating_sub(1);
-                self.context.play_page(page);
+                play_page(&mut self.context, page);
             }
         } else if self.context.settings.find_challenge(&linked.name).is_some() {
             self.take_challenge(&linked.name);
@@ -81,6 +72,17 @@ impl Monitor {
 
     /// Shows a run as a branch of the open lesson or challenge. Returns false if it has another cluster.
     pub fn follow_run(&mut self, run: &OpenedRun) -> bool {
-        self.context.show_received(&run.recorded.run_tree, run.at)
+        show_received(&mut self.context, &run.recorded.run_tree, run.at)
     }
+}
+
+fn linked_lesson(monitor: &Monitor) -> Option<LinkedLesson> {
+    if let Some(name) = monitor.shown_challenge() {
+        return Some(LinkedLesson::new(name.to_owned(), None));
+    }
+    let active = monitor.context.lesson()?;
+    let own = active.index.checked_sub(BUILT_IN.len());
+    let own = own.and_then(|index| monitor.context.settings.own_lessons.get(index));
+    let name = own.map_or_else(|| (active.index + 1).to_string(), |(name, _)| name.clone());
+    Some(LinkedLesson::new(name, Some(active.page + 1)))
 }

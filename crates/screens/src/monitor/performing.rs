@@ -2,8 +2,25 @@
 
 use crate::context::Severity;
 use crate::context::actions::checking::Obstacle;
+use crate::context::actions::jobs::cancel;
+use crate::context::actions::past::travel;
+use crate::context::actions::player::control_player;
+use crate::context::actions::run_until::execute_until;
+use crate::context::actions::schedule_search::start_search;
+use crate::context::actions::tasks::continue_job;
+use crate::context::actions::tasks::start_export;
+use crate::context::actions::tasks::start_rerun;
+use crate::context::actions::tasks::start_token;
+use crate::context::actions::typed::choose_target;
+use crate::context::actions::typed::execute_script;
+use crate::context::actions::typed::explain_term;
+use crate::context::actions::typed::show_help;
 use crate::effect::UiEffect;
 use crate::monitor::Monitor;
+use crate::monitor::course::follow_course;
+use crate::monitor::runs::quit;
+use crate::monitor::runs::request_demo;
+use crate::monitor::runs::reset;
 use crate::shell::action::Action;
 use crate::shell::action::CourseAction;
 use crate::shell::glossary;
@@ -55,27 +72,27 @@ impl Monitor {
             return Err(reason);
         }
         match action {
-            Action::Cluster(command) => cx.execute_script(command)?,
-            Action::Player(control) => cx.control(control),
+            Action::Cluster(command) => execute_script(cx, command)?,
+            Action::Player(control) => control_player(cx, control),
             Action::NOW if cx.kind.is_course() && cx.way_back.is_some() => self.go_home(),
-            Action::Past(action) => cx.travel(action)?,
-            Action::Course(action) => self.follow_course(action)?,
-            Action::Target(replica) => cx.choose_target(replica)?,
-            Action::Until(goal) => cx.execute_until(goal),
-            Action::Find(goal) => cx.find(goal)?,
-            Action::Cancel => cx.cancel()?,
-            Action::Help(name) => cx.show_help(&name)?,
-            Action::Glossary(word) => cx.explain_term(&word)?,
-            Action::Export(export) => cx.start_export(export, DiagramPart::last_steps(cx.view())),
-            Action::Token => cx.start_token(),
-            Action::RunLive => cx.start_rerun(),
+            Action::Past(action) => travel(cx, action)?,
+            Action::Course(action) => follow_course(self, action)?,
+            Action::Target(replica) => choose_target(cx, replica)?,
+            Action::Until(goal) => execute_until(cx, goal),
+            Action::Find(goal) => start_search(cx, goal)?,
+            Action::Cancel => cancel(cx)?,
+            Action::Help(name) => show_help(cx, &name)?,
+            Action::Glossary(word) => explain_term(cx, &word)?,
+            Action::Export(export) => start_export(cx, export, DiagramPart::last_steps(cx.view())),
+            Action::Token => start_token(cx),
+            Action::RunLive => start_rerun(cx),
             Action::Share => {
                 let link = self.link()?;
                 self.context.feedback.effects.push(UiEffect::CopyLink(link));
             }
-            Action::Demo => self.request_demo()?,
-            Action::Reset => self.reset(is_confirmed)?,
-            Action::Quit => self.quit(is_confirmed),
+            Action::Demo => request_demo(self)?,
+            Action::Reset => reset(self, is_confirmed)?,
+            Action::Quit => quit(self, is_confirmed),
             Action::Screen(_) | Action::Pane(_) | Action::Edit(_) => {
                 return Err("this command needs the screen".to_owned());
             }
@@ -85,7 +102,7 @@ impl Monitor {
 
     /// Does a slice of a job of the displayed run.
     pub(crate) fn continue_job(&mut self) {
-        let waiting = self.context.continue_job();
+        let waiting = continue_job(&mut self.context);
         let result =
             waiting.and_then(|action| action.map_or(Ok(()), |action| self.perform(action)));
         self.context.notify_error(result);

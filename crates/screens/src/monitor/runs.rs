@@ -7,6 +7,11 @@ use crate::context::Context;
 use crate::context::MonitorSettings;
 use crate::context::RunKind;
 use crate::context::Severity;
+use crate::context::actions::checking::check_reset;
+use crate::context::actions::demo::start_demo;
+use crate::context::actions::following::release_views;
+use crate::context::actions::leaving::abandon;
+use crate::context::actions::leaving::is_untouched;
 use crate::context::run_kind::Hosting;
 use crate::context::run_kind::Role;
 use crate::effect::UiEffect;
@@ -37,59 +42,19 @@ impl Monitor {
         !self.behind.is_empty()
     }
 
-    /// Shows a run, and returns the one that was displayed.
-    fn replace_shown(&mut self, mut run: Context) -> Context {
-        let from = &mut self.context;
-        let was_presenting = mem::replace(&mut run.settings, from.settings.clone()).presenting;
-        // A page opens on the stage, which is no wish of the user about other runs.
-        if from.front_end().is_in_browser() {
-            run.settings.presenting = was_presenting;
-        }
-        run.surface.area = from.surface.area;
-        run.clock = from.clock;
-        run.feedback.revision = run.feedback.revision.max(from.feedback.revision) + 1;
-        from.feedback.clear_message();
-        from.playback.on = false;
-        mem::replace(from, run)
-    }
-
-    /// Shows a run in front of the displayed one.
-    pub(super) fn cover(&mut self, mut run: Context) {
-        if run.kind.role() != Role::Home {
-            run.way_back = Some(self.context.kind);
-        }
-        let covered = self.replace_shown(run);
-        self.behind.push(covered);
-    }
-
-    /// Shows the run with this role as the user has left it. Returns false if none waits.
-    pub(super) fn bring_forward(&mut self, role: Role) -> bool {
-        let Some(index) = self.behind.iter().position(|cx| cx.kind.role() == role) else {
-            return false;
-        };
-        let run = self.behind.remove(index);
-        self.cover(run);
-        true
-    }
-
-    /// Returns a run without events.
-    pub(super) fn new_run(&self, kind: RunKind, config: ClusterConfig) -> Context {
-        Context::new(kind, config, self.context.settings.clone())
-    }
-
     /// Shows the cluster or the recording, if the demo or the course covers it.
     pub fn show_home(&mut self) {
         self.leave_demo();
-        self.bring_forward(Role::Home);
+        bring_forward(self, Role::Home);
     }
 
     /// Goes from the course to the cluster or the recording. Requests a cluster if there is neither.
     pub(crate) fn go_home(&mut self) {
-        if !self.bring_forward(Role::Home) {
+        if !bring_forward(self, Role::Home) {
             return self.context.feedback.effects.push(UiEffect::Reset);
         }
         let cx = &mut self.context;
-        cx.release_views();
+        release_views(cx);
         // What has happened in the meantime matters more.
         if cx.feedback.message.is_none() {
             let is_away = cx.timeline.is_live() && !cx.showing().is_live();
@@ -111,81 +76,34 @@ impl Monitor {
         leaves
     }
 
-    /// Requests a new cluster, or returns why there can be none. Asks once if the user would lose more
-    /// than the run.
-    pub(super) fn reset(&mut self, is_confirmed: bool) -> Result<(), String> {
-        self.home().map_or(Ok(()), Context::check_reset)?;
-        if !self.context.settings.starts_clusters {
-            return Err("this monitor cannot start another cluster".to_owned());
-        }
-        let cost = self
-            .home()
-            .and_then(|cx| cost_of_reset(cx.timeline.has_work(), cx.kind.hosting().has_outputs));
-        if !is_confirmed && let Some(cost) = cost {
-            self.ask(Action::Reset, format!("{cost}; reset again to go ahead"));
-        } else {
-            self.show_home();
-            self.context.feedback.effects.push(UiEffect::Reset);
-        }
-        Ok(())
-    }
-
     /// Shows the empty cluster that [`UiEffect::Reset`] has requested. `remarks` say what has become of
     /// the previous run.
     pub(crate) fn open_cluster(&mut self, config: ClusterConfig, remarks: Vec<String>) {
         let mut said = vec!["this is a new, empty cluster".to_owned()];
         let hosting =
             Hosting { insecure: self.context.kind.hosting().insecure, ..Hosting::default() };
-        let run = self.new_run(RunKind::Own(hosting), config);
+        let run = new_run(self, RunKind::Own(hosting), config);
         if self.context.kind.is_course() {
-            self.cover(run);
+            cover(self, run);
             said.push(way_to_lessons(&self.context));
         } else {
-            said.extend(self.replace_shown(run).abandon());
+            said.extend(abandon(&mut replace_shown(self, run)));
         }
         said.extend(remarks);
         self.notify(said.join("; "), Severity::Plain);
     }
 
-    /// Quits the monitor. If work would be lost, the monitor first says so, and quits at the second command.
-    pub(super) fn quit(&mut self, is_confirmed: bool) {
-        // The question concerns the cluster, and not the lesson.
-        self.show_home();
-        let cx = &mut self.context;
-        let expects_saving =
-            cx.settings.saves_runs && !cx.kind.is_course() && cx.front_end().has_screen();
-        if !is_confirmed && expects_saving && cx.timeline.has_work() && !cx.is_run_saved() {
-            let warning = "branches and bookmarks of this run are not saved; export them, or quit again to leave";
-            return self.ask(Action::Quit, warning);
-        }
-        cx.feedback.effects.push(UiEffect::Quit);
-    }
-
-    /// Starts the demo on an untouched cluster, or else requests another one for it.
-    pub(super) fn request_demo(&mut self) -> Result<(), String> {
-        self.context.feedback.clear_message();
-        if self.context.is_untouched() {
-            self.start_demo();
-        } else if self.context.settings.starts_clusters {
-            self.context.playback.on = false;
-            self.context.feedback.effects.push(UiEffect::Demo);
-        } else {
-            return Err("the demo needs an empty cluster, and this monitor cannot start one".into());
-        }
-        Ok(())
-    }
-
     /// Plays the demo on the displayed cluster, which the user can take over.
     pub fn start_demo(&mut self) {
         self.show_screen(Screen::Overview);
-        self.context.start_demo();
+        start_demo(&mut self.context);
     }
 
     /// Plays the demo on the cluster that [`UiEffect::Demo`] has requested.
     pub fn open_demo(&mut self, config: ClusterConfig) {
-        let mut run = self.new_run(RunKind::Demo, config);
+        let mut run = new_run(self, RunKind::Demo, config);
         run.settings.presenting |= run.front_end().is_in_browser();
-        self.cover(run);
+        cover(self, run);
         self.start_demo();
     }
 
@@ -195,7 +113,7 @@ impl Monitor {
         else {
             return false;
         };
-        self.replace_shown(covered);
+        replace_shown(self, covered);
         self.context.feedback.effects.push(UiEffect::EndDemo);
         self.notify(
             format!("the demo has ended; this is {} again", self.context.kind.name()),
@@ -229,6 +147,94 @@ impl Monitor {
             MonitorSettings { presenting: self.context.settings.presenting, ..settings.clone() };
         self.adopt_progress(&settings.lessons);
     }
+}
+
+/// Shows a run, and returns the one that was displayed.
+fn replace_shown(monitor: &mut Monitor, mut run: Context) -> Context {
+    let from = &mut monitor.context;
+    let was_presenting = mem::replace(&mut run.settings, from.settings.clone()).presenting;
+    // A page opens on the stage, which is no wish of the user about other runs.
+    if from.front_end().is_in_browser() {
+        run.settings.presenting = was_presenting;
+    }
+    run.surface.area = from.surface.area;
+    run.clock = from.clock;
+    run.feedback.revision = run.feedback.revision.max(from.feedback.revision) + 1;
+    from.feedback.clear_message();
+    from.playback.on = false;
+    mem::replace(from, run)
+}
+
+/// Shows a run in front of the displayed one.
+pub(super) fn cover(monitor: &mut Monitor, mut run: Context) {
+    if run.kind.role() != Role::Home {
+        run.way_back = Some(monitor.context.kind);
+    }
+    let covered = replace_shown(monitor, run);
+    monitor.behind.push(covered);
+}
+
+/// Shows the run with this role as the user has left it. Returns false if none waits.
+pub(super) fn bring_forward(monitor: &mut Monitor, role: Role) -> bool {
+    let Some(index) = monitor.behind.iter().position(|cx| cx.kind.role() == role) else {
+        return false;
+    };
+    let run = monitor.behind.remove(index);
+    cover(monitor, run);
+    true
+}
+
+/// Returns a run without events.
+pub(super) fn new_run(monitor: &Monitor, kind: RunKind, config: ClusterConfig) -> Context {
+    Context::new(kind, config, monitor.context.settings.clone())
+}
+
+/// Requests a new cluster, or returns why there can be none. Asks once if the user would lose more
+/// than the run.
+pub(super) fn reset(monitor: &mut Monitor, is_confirmed: bool) -> Result<(), String> {
+    monitor.home().map_or(Ok(()), check_reset)?;
+    if !monitor.context.settings.starts_clusters {
+        return Err("this monitor cannot start another cluster".to_owned());
+    }
+    let cost = monitor
+        .home()
+        .and_then(|cx| cost_of_reset(cx.timeline.has_work(), cx.kind.hosting().has_outputs));
+    if !is_confirmed && let Some(cost) = cost {
+        monitor.ask(Action::Reset, format!("{cost}; reset again to go ahead"));
+    } else {
+        monitor.show_home();
+        monitor.context.feedback.effects.push(UiEffect::Reset);
+    }
+    Ok(())
+}
+
+/// Quits the monitor. If work would be lost, the monitor first says so, and quits at the second command.
+pub(super) fn quit(monitor: &mut Monitor, is_confirmed: bool) {
+    // The question concerns the cluster, and not the lesson.
+    monitor.show_home();
+    let cx = &mut monitor.context;
+    let expects_saving =
+        cx.settings.saves_runs && !cx.kind.is_course() && cx.front_end().has_screen();
+    if !is_confirmed && expects_saving && cx.timeline.has_work() && !cx.is_run_saved() {
+        let warning =
+            "branches and bookmarks of this run are not saved; export them, or quit again to leave";
+        return monitor.ask(Action::Quit, warning);
+    }
+    cx.feedback.effects.push(UiEffect::Quit);
+}
+
+/// Starts the demo on an untouched cluster, or else requests another one for it.
+pub(super) fn request_demo(monitor: &mut Monitor) -> Result<(), String> {
+    monitor.context.feedback.clear_message();
+    if is_untouched(&monitor.context) {
+        monitor.start_demo();
+    } else if monitor.context.settings.starts_clusters {
+        monitor.context.playback.on = false;
+        monitor.context.feedback.effects.push(UiEffect::Demo);
+    } else {
+        return Err("the demo needs an empty cluster, and this monitor cannot start one".into());
+    }
+    Ok(())
 }
 
 /// Says how the user returns to the lessons.

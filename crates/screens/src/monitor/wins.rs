@@ -60,7 +60,7 @@ impl Monitor {
         let missing = match stored {
             Ok(stored) => {
                 self.add_wins(stored);
-                self.unstored_wins()
+                unstored_wins(self)
             }
             Err(reason) => Some(format!("Your stored wins are missing: {reason}")),
         };
@@ -96,16 +96,16 @@ impl Monitor {
         }
         text
     }
+}
 
-    /// Names the challenges of which an earlier release has stored only the number of moves.
-    fn unstored_wins(&self) -> Option<String> {
-        let prefix = progress_key("");
-        let won = self.context.settings.lessons.keys().filter_map(|key| key.strip_prefix(&prefix));
-        let lacks_run = |title: &&str| self.wins.0.values().all(|win| win.title != *title);
-        let titles = won.filter(lacks_run).collect::<Vec<_>>().join("; ");
-        (!titles.is_empty())
-            .then(|| format!("Win these again, since their moves were not stored: {titles}"))
-    }
+/// Names the challenges of which an earlier release has stored only the number of moves.
+fn unstored_wins(monitor: &Monitor) -> Option<String> {
+    let prefix = progress_key("");
+    let won = monitor.context.settings.lessons.keys().filter_map(|key| key.strip_prefix(&prefix));
+    let lacks_run = |title: &&str| monitor.wins.0.values().all(|win| win.title != *title);
+    let titles = won.filter(lacks_run).collect::<Vec<_>>().join("; ");
+    (!titles.is_empty())
+        .then(|| format!("Win these again, since their moves were not stored: {titles}"))
 }
 
 /// Returns the run of an attempt as the end of a link, or as a token.

@@ -18,6 +18,9 @@ use ratatui::layout::{Position, Size};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
 
+use crate::context::actions::preview::pick_message;
+use crate::context::actions::submitting::trigger;
+use crate::context::actions::typed::open_prompt_at;
 use crate::context::lesson_step::Quiz;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Ticked, reach};
@@ -117,7 +120,7 @@ impl Pane for ClusterPane {
                 self.selected =
                     self.selected.saturating_add_signed(to.by(1)).min(cx.replicas() - 1);
             }
-            PaneKey::Open => cx.open_prompt_at(ReplicaId::from_index(self.selected)),
+            PaneKey::Open => open_prompt_at(cx, ReplicaId::from_index(self.selected)),
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -142,9 +145,9 @@ impl Pane for ClusterPane {
         };
         if let Some(id) = clicked {
             if self.picked.replace(id) == Some(id) && cx.showing().is_of_challenge() {
-                cx.trigger(PendingInput::Deliver(id));
+                trigger(cx, PendingInput::Deliver(id));
             } else {
-                cx.pick_message(id);
+                pick_message(cx, id);
             }
             return None;
         }

@@ -25,6 +25,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::{take_bottom, take_top};
+use crate::context::actions::submitting::submit;
 use crate::context::faults::is_faulty;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
@@ -82,7 +83,7 @@ impl FaultsPane {
         };
         let conditions = &cx.view().conditions;
         let change = match command {
-            PaneKey::Cut => return cx.submit(cut(link, !conditions.cuts.contains(&link))),
+            PaneKey::Cut => return submit(cx, cut(link, !conditions.cuts.contains(&link))),
             PaneKey::CutBothWays => return cut_both_ways(link, cx),
             PaneKey::LoseMore => {
                 let percent = next_above(conditions.loss.of(link), &PERCENTAGES);
@@ -99,7 +100,7 @@ impl FaultsPane {
             }
             _ => NetworkChange::Heal(Some(link)),
         };
-        cx.submit(change.into());
+        submit(cx, change.into());
     }
 
     /// Returns what the selected link offers, for each letter of the legend.
@@ -253,7 +254,7 @@ fn cut_both_ways(link: LinkId, cx: &mut Context) {
     let uncut: Vec<_> = links.into_iter().filter(|link| !cuts.contains(link)).collect();
     let (changed, cuts) = if uncut.is_empty() { (links.to_vec(), false) } else { (uncut, true) };
     for link in changed {
-        cx.submit(cut(link, cuts));
+        submit(cx, cut(link, cuts));
     }
 }
 

@@ -6,6 +6,7 @@ mod page;
 use ratatui::Frame;
 use ratatui::layout::Position;
 
+use crate::context::actions::lessons::go_on;
 use crate::context::challenge::ActiveChallenge;
 use crate::context::course::active::ActiveLesson;
 use crate::context::{Context, Navigation};
@@ -204,7 +205,7 @@ impl Pane for LessonPane {
         match key {
             PaneKey::Go(to) => self.go(to, place, cx),
             PaneKey::Open if self.is_challenge => {}
-            PaneKey::Open => cx.go_on(),
+            PaneKey::Open => go_on(cx),
             _ => return Handled::Ignored,
         }
         Handled::Done

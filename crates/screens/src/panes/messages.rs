@@ -8,6 +8,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::area::{SizeClass, take_top};
+use crate::context::actions::submitting::submit;
+use crate::context::actions::submitting::trigger;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
 use crate::draw::phases::kind_style;
@@ -105,7 +107,7 @@ impl Pane for MessagesPane {
             PaneKey::Go(to) => self.list.move_by(to.by(place.height(HEADINGS))),
             PaneKey::Open => {
                 if let Some(selected) = self.list.selected() {
-                    cx.trigger(selected.input());
+                    trigger(cx, selected.input());
                 }
             }
             PaneKey::Drop => self.send_for_message(cx, ScriptCommand::Drop),
@@ -113,10 +115,10 @@ impl Pane for MessagesPane {
             PaneKey::Hold => {
                 let selected = self.list.selected_message(cx.view());
                 if let Some(kind) = selected.map(|flight| flight.envelope.message.kind()) {
-                    cx.submit(ScriptCommand::Hold(Filter {
-                        kind: Some(kind),
-                        ..Filter::default()
-                    }));
+                    submit(
+                        cx,
+                        ScriptCommand::Hold(Filter { kind: Some(kind), ..Filter::default() }),
+                    );
                 }
             }
             _ => return Handled::Ignored,
@@ -215,7 +217,7 @@ impl Pane for MessagesPane {
 impl MessagesPane {
     fn send_for_message(&self, cx: &mut Context, command: fn(MessageSelector) -> ScriptCommand) {
         match self.list.selected() {
-            Some(Deliverable::Message(id)) => cx.submit(command(MessageSelector::Id(id))),
+            Some(Deliverable::Message(id)) => submit(cx, command(MessageSelector::Id(id))),
             Some(Deliverable::Timer(_)) => cx.notify("a timer can only be fired", Severity::Bad),
             None => {}
         }

@@ -5,6 +5,7 @@ use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
 use crate::area::take_top;
+use crate::context::actions::typed::open_prompt_at;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Ticked};
 use crate::draw::members;
@@ -67,7 +68,7 @@ impl Pane for ReplicasPane {
     fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
             PaneKey::Go(to) => self.list.go(to.by(place.height(HEADINGS)), cx.replicas()),
-            PaneKey::Open => cx.open_prompt_at(self.selected()),
+            PaneKey::Open => open_prompt_at(cx, self.selected()),
             _ => return Handled::Ignored,
         }
         Handled::Done

@@ -26,6 +26,7 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 
 use crate::area::{SizeClass, take_top};
+use crate::context::actions::submitting::submit;
 use crate::context::following::Following;
 use crate::context::selection::{FocusedItem, SelectedEvent};
 use crate::context::{Context, Navigation};
@@ -208,7 +209,7 @@ impl SpaceTimePane {
     /// selected event.
     fn open(&self, cx: &mut Context) {
         match self.rows.flight(cx.view()).map(|flight| flight.envelope.id) {
-            Some(id) => cx.submit(ScriptCommand::Deliver(MessageSelector::Id(id))),
+            Some(id) => submit(cx, ScriptCommand::Deliver(MessageSelector::Id(id))),
             None => cx.navigate(Navigation::EventDetails),
         }
     }
@@ -410,7 +411,7 @@ fn change_message(command: PaneKey, cx: &mut Context) {
             ScriptCommand::Hold(Filter { kind: Some(kind), ..Filter::default() })
         }
     };
-    cx.submit(command);
+    submit(cx, command);
 }
 
 /// The number of lines above the rows, for the names of the lanes.

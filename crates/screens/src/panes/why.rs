@@ -3,6 +3,7 @@
 use ratatui::Frame;
 
 use crate::context::Context;
+use crate::context::actions::questions::move_in_answer;
 use crate::draw::{answer, draw_lines, framed, offers};
 use crate::keys::KeyContext;
 use crate::pane::{Handled, Pane, Placement};
@@ -23,7 +24,7 @@ impl Pane for WhyPane {
 
     fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut Context) -> Handled {
         let PaneKey::Go(to) = command else { return Handled::Ignored };
-        cx.move_in_answer(to);
+        move_in_answer(cx, to);
         Handled::Done
     }
 

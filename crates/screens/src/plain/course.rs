@@ -2,6 +2,8 @@
 
 use crate::context::Context;
 use crate::context::MonitorSettings;
+use crate::context::actions::lessons::go_on;
+use crate::context::actions::syncing::sync_derived;
 use crate::context::challenge::fewest_moves;
 use crate::context::challenge::{ActiveChallenge, verdict};
 use crate::context::course::active::ActiveLesson;
@@ -148,8 +150,8 @@ fn turn_page(cx: &mut Context) {
     let page = |cx: &Context| cx.lesson().map(|active| active.page);
     let before = page(cx);
     while page(cx) == before {
-        cx.go_on();
-        cx.sync();
+        go_on(cx);
+        sync_derived(cx);
     }
 }
 

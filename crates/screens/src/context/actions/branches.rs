@@ -1,61 +1,61 @@
 //! Starts and deletes branches.
 
+use crate::context::actions::jobs::seek_first;
+use crate::context::actions::reports::follow_replay;
+use crate::context::actions::timeline::go_to;
+use crate::context::actions::timeline::jump;
+use crate::context::actions::timeline::show_replay;
 use crate::context::observed::Origin;
 use crate::context::{Context, Severity};
 use crate::shell::action::PastAction;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::timeline::tree::BranchId;
 
-impl Context {
-    /// Starts a branch at the displayed position, and shows it.
-    pub(super) fn begin_branch(&mut self, name: Option<&str>) -> Result<(), String> {
-        let (from, at) = self.timeline.position();
-        let conditions = self.view().conditions.clone();
-        if self.showing().is_live() {
-            if let Some(ended) = self.timeline.branch().ended {
-                return Err(format!("a branch cannot start here: {ended}"));
-            }
-            if self.seek_first(from, at, PastAction::Branch(name.map(str::to_owned))) {
-                return Ok(());
-            }
+/// Starts a branch at the displayed position, and shows it.
+pub(super) fn begin_branch(cx: &mut Context, name: Option<&str>) -> Result<(), String> {
+    let (from, at) = cx.timeline.position();
+    let conditions = cx.view().conditions.clone();
+    if cx.showing().is_live() {
+        if let Some(ended) = cx.timeline.branch().ended {
+            return Err(format!("a branch cannot start here: {ended}"));
         }
-        let id = self.timeline.run_tree.branch(from, at, &conditions, name)?;
-        // A displayed replay is already at this position.
-        match self.timeline.replay.as_ref().map(|replay| replay.cluster.clone()) {
-            Some(cluster) => self.show_replay(id, at, cluster),
-            None => self.jump(id, at)?,
+        if seek_first(cx, from, at, PastAction::Branch(name.map(str::to_owned))) {
+            return Ok(());
         }
-        // The load of the live cluster does not follow into a branch, and the charts mark its end.
-        if self.view().load.is_none()
-            && let Some(replay) = &mut self.timeline.replay
-        {
-            replay.cluster.set_load(None).map_err(|error| error.to_string())?;
-            self.follow_replay(Origin::Branch);
-        }
-        let name = self.timeline.branch().name.clone();
-        self.notify(format!("this is {name}, in the simulator"), Severity::Good);
-        Ok(())
     }
+    let id = cx.timeline.run_tree.branch(from, at, &conditions, name)?;
+    // A displayed replay is already at this position.
+    match cx.timeline.replay.as_ref().map(|replay| replay.cluster.clone()) {
+        Some(cluster) => show_replay(cx, id, at, cluster),
+        None => jump(cx, id, at)?,
+    }
+    // The load of the live cluster does not follow into a branch, and the charts mark its end.
+    if cx.view().load.is_none()
+        && let Some(replay) = &mut cx.timeline.replay
+    {
+        replay.cluster.set_load(None).map_err(|error| error.to_string())?;
+        follow_replay(cx, Origin::Branch);
+    }
+    let name = cx.timeline.branch().name.clone();
+    cx.notify(format!("this is {name}, in the simulator"), Severity::Good);
+    Ok(())
+}
 
-    pub(super) fn delete_branch(&mut self, name: &str) -> Result<(), String> {
-        let deleted = self.timeline.run_tree.named(name)?;
-        if let Some(search) = self.jobs.search().filter(|search| search.from.0 == deleted) {
-            return Err(format!(
-                "a search for {} starts in this branch; cancel stops it",
-                search.goal
-            ));
-        }
-        let (branch, at) = self.timeline.position();
-        if deleted == branch && deleted != BranchId::MAIN {
-            let (from, at) = self.timeline.branch().fork.unwrap_or((BranchId::MAIN, at));
-            if self.seek_first(from, at, PastAction::Delete(name.to_owned())) {
-                return Ok(());
-            }
-            self.go_to(from, at)?;
-        }
-        self.timeline.run_tree.delete(deleted)?;
-        self.timeline.bookmarks.retain(|_, (of, _)| *of != deleted);
-        self.notify(format!("deleted {name}"), Severity::Plain);
-        Ok(())
+pub(super) fn delete_branch(cx: &mut Context, name: &str) -> Result<(), String> {
+    let deleted = cx.timeline.run_tree.named(name)?;
+    if let Some(search) = cx.jobs.search().filter(|search| search.from.0 == deleted) {
+        return Err(format!("a search for {} starts in this branch; cancel stops it", search.goal));
     }
+    let (branch, at) = cx.timeline.position();
+    if deleted == branch && deleted != BranchId::MAIN {
+        let (from, at) = cx.timeline.branch().fork.unwrap_or((BranchId::MAIN, at));
+        if seek_first(cx, from, at, PastAction::Delete(name.to_owned())) {
+            return Ok(());
+        }
+        go_to(cx, from, at)?;
+    }
+    cx.timeline.run_tree.delete(deleted)?;
+    cx.timeline.bookmarks.retain(|_, (of, _)| *of != deleted);
+    cx.notify(format!("deleted {name}"), Severity::Plain);
+    Ok(())
 }

@@ -35,13 +35,13 @@ impl Context {
         if !self.front_end().performs(action) {
             return Err(Obstacle::Refused(self.front_end().refusal(action)));
         }
-        self.check_place(action).map_err(Obstacle::Refused)?;
+        check_place(self, action).map_err(Obstacle::Refused)?;
         let is_excluded = self.challenge_in_force().is_some_and(|active| {
             active.excludes(action, &self.timeline, &self.selection, self.playback)
         });
         let is_forbidden =
-            self.is_read_only() && (action.changes_cluster() || self.delivers(action));
-        if is_excluded || is_forbidden || !self.has_effect(action) {
+            self.is_read_only() && (action.changes_cluster() || delivers(self, action));
+        if is_excluded || is_forbidden || !has_effect(self, action) {
             return Err(Obstacle::NoEffect);
         }
         Ok(())
@@ -51,148 +51,143 @@ impl Context {
     pub(crate) fn allows(&self, action: &Action) -> bool {
         self.check(action).is_ok()
     }
+}
 
-    /// Refuses an action that belongs elsewhere.
-    fn check_place(&self, action: &Action) -> Result<(), String> {
-        let is_playing = || self.playback.on || self.has_real_time() && self.player().is_playing();
-        match action {
-            Action::Past(PastAction::Branch(_) | PastAction::WhatIf(..))
-            | Action::Screen(ScreenAction::DraftWhatIf)
-            | Action::Find(_)
-            | Action::Until(_)
-                if self.challenge_in_force().is_some() =>
-            {
-                Err("in a challenge, you make every move yourself".to_owned())
-            }
-            Action::Player(PlayerAction::Stop) if !is_playing() => {
-                Err("stop works only after play".to_owned())
-            }
-            Action::Screen(ScreenAction::Enlarge(PaneId::Lesson)) if !self.kind.is_course() => {
-                Err("no lesson is open; learn lists them".to_owned())
-            }
-            // The cluster behind the lessons has a say too.
-            Action::Reset if !self.kind.is_course() => self.check_reset(),
-            Action::Course(action) => self.check_in_course(action),
-            _ => Ok(()),
+/// Refuses an action that belongs elsewhere.
+fn check_place(cx: &Context, action: &Action) -> Result<(), String> {
+    let is_playing = || cx.playback.on || cx.has_real_time() && cx.player().is_playing();
+    match action {
+        Action::Past(PastAction::Branch(_) | PastAction::WhatIf(..))
+        | Action::Screen(ScreenAction::DraftWhatIf)
+        | Action::Find(_)
+        | Action::Until(_)
+            if cx.challenge_in_force().is_some() =>
+        {
+            Err("in a challenge, you make every move yourself".to_owned())
+        }
+        Action::Player(PlayerAction::Stop) if !is_playing() => {
+            Err("stop works only after play".to_owned())
+        }
+        Action::Screen(ScreenAction::Enlarge(PaneId::Lesson)) if !cx.kind.is_course() => {
+            Err("no lesson is open; learn lists them".to_owned())
+        }
+        // The cluster behind the lessons has a say too.
+        Action::Reset if !cx.kind.is_course() => check_reset(cx),
+        Action::Course(action) => check_in_course(cx, action),
+        _ => Ok(()),
+    }
+}
+
+fn check_in_course(cx: &Context, action: &CourseAction) -> Result<(), String> {
+    let has_challenge = cx.course.shown_challenge().is_some();
+    let (name, place) = match action {
+        CourseAction::Answer(choice) => return check_answer(cx, *choice),
+        CourseAction::Undo if !has_challenge => ("undo", "a challenge"),
+        CourseAction::Onward(wanted) if !has_challenge => (wanted.label(), "a challenge"),
+        CourseAction::Again if !has_challenge && cx.lesson().is_none() => {
+            ("again", "a lesson or a challenge")
+        }
+        CourseAction::Next | CourseAction::Previous if !cx.kind.is_course() => {
+            ("this key", "a lesson or a challenge")
+        }
+        _ => return Ok(()),
+    };
+    Err(format!("{name} works only in {place}; learn lists them"))
+}
+
+fn check_answer(cx: &Context, choice: u8) -> Result<(), String> {
+    match cx.lesson().and_then(ActiveLesson::question) {
+        Some((_, Some(_))) => Err("only the first answer counts".to_owned()),
+        Some((question, None)) if usize::from(choice) < question.choices.len() => Ok(()),
+        Some((question, None)) => Err(format!("answer with {}", letters(question))),
+        None => {
+            let meant = suggestion::abbreviated(&char::from(b'a' + choice).to_string());
+            let advice = meant.map(|name| format!("; did you mean {name}?")).unwrap_or_default();
+            Err(format!("no open question has this choice{advice}"))
         }
     }
+}
 
-    fn check_in_course(&self, action: &CourseAction) -> Result<(), String> {
-        let has_challenge = self.course.shown_challenge().is_some();
-        let (name, place) = match action {
-            CourseAction::Answer(choice) => return self.check_answer(*choice),
-            CourseAction::Undo if !has_challenge => ("undo", "a challenge"),
-            CourseAction::Onward(wanted) if !has_challenge => (wanted.label(), "a challenge"),
-            CourseAction::Again if !has_challenge && self.lesson().is_none() => {
-                ("again", "a lesson or a challenge")
-            }
-            CourseAction::Next | CourseAction::Previous if !self.kind.is_course() => {
-                ("this key", "a lesson or a challenge")
-            }
-            _ => return Ok(()),
-        };
-        Err(format!("{name} works only in {place}; learn lists them"))
-    }
+/// Returns why the monitor must not replace this cluster.
+pub(crate) fn check_reset(cx: &Context) -> Result<(), String> {
+    let reason = if cx.is_elsewhere() {
+        "reset does not touch replicas in other processes; epaxos-tui alone starts a new cluster"
+    } else if cx.kind.hosting().has_data {
+        "reset never deletes stored data; for an empty cluster, start without --data"
+    } else if !cx.timeline.is_live() && !cx.front_end().is_in_browser() {
+        "a recording has no live cluster to reset; epaxos-tui alone starts one"
+    } else {
+        return Ok(());
+    };
+    Err(reason.to_owned())
+}
 
-    fn check_answer(&self, choice: u8) -> Result<(), String> {
-        match self.lesson().and_then(ActiveLesson::question) {
-            Some((_, Some(_))) => Err("only the first answer counts".to_owned()),
-            Some((question, None)) if usize::from(choice) < question.choices.len() => Ok(()),
-            Some((question, None)) => Err(format!("answer with {}", letters(question))),
-            None => {
-                let meant = suggestion::abbreviated(&char::from(b'a' + choice).to_string());
-                let advice =
-                    meant.map(|name| format!("; did you mean {name}?")).unwrap_or_default();
-                Err(format!("no open question has this choice{advice}"))
-            }
+/// Whether an action opens a held message, which delivers it.
+fn delivers(cx: &Context, action: &Action) -> bool {
+    let selection = &cx.selection;
+    *action == PaneKey::Open.into()
+        && (selection.focused.previews && selection.input.is_some()
+            || selection.flight(cx.view()).is_some())
+}
+
+fn has_effect(cx: &Context, action: &Action) -> bool {
+    match action {
+        Action::Cluster(command) => acts_on_cluster(cx, command),
+        Action::Player(PlayerAction::Step) => cx.player().can_step(),
+        Action::Player(
+            PlayerAction::PauseOrRun | PlayerAction::PlayOrStop | PlayerAction::Play,
+        ) => cx.ahead() != Ahead::Nothing || cx.film().is_some(),
+        Action::Player(PlayerAction::Faster) => cx.player().can_change_speed(RateChange::Faster),
+        Action::Player(PlayerAction::Slower) => cx.player().can_change_speed(RateChange::Slower),
+        Action::Past(PastAction::Start) if cx.showing().is_of_challenge() => true,
+        Action::Past(PastAction::StepBack | PastAction::PreviousAction | PastAction::Start) => {
+            cx.timeline.position().1 > 0
         }
-    }
-
-    /// Returns why the monitor must not replace this cluster.
-    pub(crate) fn check_reset(&self) -> Result<(), String> {
-        let reason = if self.is_elsewhere() {
-            "reset does not touch replicas in other processes; epaxos-tui alone starts a new cluster"
-        } else if self.kind.hosting().has_data {
-            "reset never deletes stored data; for an empty cluster, start without --data"
-        } else if !self.timeline.is_live() && !self.front_end().is_in_browser() {
-            "a recording has no live cluster to reset; epaxos-tui alone starts one"
-        } else {
-            return Ok(());
-        };
-        Err(reason.to_owned())
-    }
-
-    /// Whether an action opens a held message, which delivers it.
-    fn delivers(&self, action: &Action) -> bool {
-        let selection = &self.selection;
-        *action == PaneKey::Open.into()
-            && (selection.focused.previews && selection.input.is_some()
-                || selection.flight(self.view()).is_some())
-    }
-
-    fn has_effect(&self, action: &Action) -> bool {
-        match action {
-            Action::Cluster(command) => self.acts_on_cluster(command),
-            Action::Player(PlayerAction::Step) => self.player().can_step(),
-            Action::Player(
-                PlayerAction::PauseOrRun | PlayerAction::PlayOrStop | PlayerAction::Play,
-            ) => self.ahead() != Ahead::Nothing || self.film().is_some(),
-            Action::Player(PlayerAction::Faster) => {
-                self.player().can_change_speed(RateChange::Faster)
-            }
-            Action::Player(PlayerAction::Slower) => {
-                self.player().can_change_speed(RateChange::Slower)
-            }
-            Action::Past(PastAction::Start) if self.showing().is_of_challenge() => true,
-            Action::Past(PastAction::StepBack | PastAction::PreviousAction | PastAction::Start) => {
-                self.timeline.position().1 > 0
-            }
-            Action::Past(PastAction::NextAction | PastAction::NextFork) => self.has_next_step(),
-            &Action::NOW => match self.showing() {
-                _ if self.kind.is_course() => self.way_back.is_some(),
-                Showing::Live | Showing::Demo => false,
-                Showing::Recording => self.has_next_step(),
-                _ => true,
-            },
-            Action::Course(CourseAction::Previous) => {
-                self.lesson().is_some_and(|active| active.page > 0 || self.is_within_film())
-            }
-            Action::Course(CourseAction::List) => self.course.listed().is_none(),
-            Action::Screen(ScreenAction::DraftWhatIf) => !self.view().log.is_empty(),
-            Action::Screen(ScreenAction::Wake) => {
-                self.view().replica(self.selection.replica()).timer.is_some()
-            }
+        Action::Past(PastAction::NextAction | PastAction::NextFork) => cx.has_next_step(),
+        &Action::NOW => match cx.showing() {
+            _ if cx.kind.is_course() => cx.way_back.is_some(),
+            Showing::Live | Showing::Demo => false,
+            Showing::Recording => cx.has_next_step(),
             _ => true,
+        },
+        Action::Course(CourseAction::Previous) => {
+            cx.lesson().is_some_and(|active| active.page > 0 || cx.is_within_film())
         }
+        Action::Course(CourseAction::List) => cx.course.listed().is_none(),
+        Action::Screen(ScreenAction::DraftWhatIf) => !cx.view().log.is_empty(),
+        Action::Screen(ScreenAction::Wake) => {
+            cx.view().replica(cx.selection.replica()).timer.is_some()
+        }
+        _ => true,
     }
+}
 
-    /// Whether the displayed cluster has something to which a command of this kind applies.
-    fn acts_on_cluster(&self, command: &ScriptCommand) -> bool {
-        let view = self.view();
-        let conditions = &view.conditions;
-        let is_held = || view.in_flight.held().next().is_some();
-        let has_timer = || view.replicas.iter().any(|replica| replica.timer.is_some());
-        match command {
-            ScriptCommand::Pause => self.playback.on || !conditions.paused,
-            ScriptCommand::Run => self.stands_still(),
-            ScriptCommand::Step(StepCount::Some(_)) => self.player().can_step(),
-            ScriptCommand::Step(StepCount::All) | ScriptCommand::Round => {
-                conditions.paused && is_held()
-            }
-            ScriptCommand::Deliver(_) | ScriptCommand::Drop(_) | ScriptCommand::Dup(_) => is_held(),
-            ScriptCommand::Inspect(Inspection::Preview(_)) => {
-                is_held() || conditions.paused && has_timer()
-            }
-            ScriptCommand::Release(_) => !conditions.holds.is_empty(),
-            ScriptCommand::Unbreak(_) => !conditions.breakpoints.is_empty(),
-            ScriptCommand::Wake { .. } => has_timer(),
-            ScriptCommand::Restart { .. } => view.replicas.iter().any(|replica| !replica.up),
-            ScriptCommand::Members { .. } | ScriptCommand::Wipe { .. } => !view.config.external,
-            ScriptCommand::Network(NetworkChange::Heal(None)) => {
-                LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
-            }
-            ScriptCommand::Network(NetworkChange::Uncut(_)) => !conditions.cuts.is_empty(),
-            _ => true,
+/// Whether the displayed cluster has something to which a command of this kind applies.
+fn acts_on_cluster(cx: &Context, command: &ScriptCommand) -> bool {
+    let view = cx.view();
+    let conditions = &view.conditions;
+    let is_held = || view.in_flight.held().next().is_some();
+    let has_timer = || view.replicas.iter().any(|replica| replica.timer.is_some());
+    match command {
+        ScriptCommand::Pause => cx.playback.on || !conditions.paused,
+        ScriptCommand::Run => cx.stands_still(),
+        ScriptCommand::Step(StepCount::Some(_)) => cx.player().can_step(),
+        ScriptCommand::Step(StepCount::All) | ScriptCommand::Round => {
+            conditions.paused && is_held()
         }
+        ScriptCommand::Deliver(_) | ScriptCommand::Drop(_) | ScriptCommand::Dup(_) => is_held(),
+        ScriptCommand::Inspect(Inspection::Preview(_)) => {
+            is_held() || conditions.paused && has_timer()
+        }
+        ScriptCommand::Release(_) => !conditions.holds.is_empty(),
+        ScriptCommand::Unbreak(_) => !conditions.breakpoints.is_empty(),
+        ScriptCommand::Wake { .. } => has_timer(),
+        ScriptCommand::Restart { .. } => view.replicas.iter().any(|replica| !replica.up),
+        ScriptCommand::Members { .. } | ScriptCommand::Wipe { .. } => !view.config.external,
+        ScriptCommand::Network(NetworkChange::Heal(None)) => {
+            LinkId::all(cx.replicas()).any(|link| is_faulty(conditions, link))
+        }
+        ScriptCommand::Network(NetworkChange::Uncut(_)) => !conditions.cuts.is_empty(),
+        _ => true,
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::context::actions::reports::follow_replay;
 use crate::context::observed::{Observed, Origin};
 use crate::context::{Context, Severity};
 use epaxos_core::Cluster;
@@ -35,69 +36,67 @@ impl Context {
     pub(crate) fn picture_clock(&self) -> Option<Duration> {
         self.clock.map(|now| self.derived.picture_clock.at(now))
     }
+}
 
-    pub(crate) fn sync_clocks(&mut self) {
-        self.derived.picture_clock.set_frozen(self.is_frozen(), self.clock.unwrap_or_default());
-        let simulated = self.timeline.replay.as_ref().map(|replay| &replay.cluster);
-        let running = if self.stands_still() { None } else { self.clock };
-        let running = running.map(|now| (now, self.waits().speed()));
-        self.derived.timers.sync(self.timeline.view(), running, simulated);
+pub(crate) fn sync_clocks(cx: &mut Context) {
+    cx.derived.picture_clock.set_frozen(cx.is_frozen(), cx.clock.unwrap_or_default());
+    let simulated = cx.timeline.replay.as_ref().map(|replay| &replay.cluster);
+    let running = if cx.stands_still() { None } else { cx.clock };
+    let running = running.map(|now| (now, cx.waits().speed()));
+    cx.derived.timers.sync(cx.timeline.view(), running, simulated);
+}
+
+/// Lets the displayed branch follow the clock from now on, until the user goes to another position.
+pub(super) fn start_branch_clock(cx: &mut Context) {
+    let now = if cx.is_at_open_end() { cx.clock } else { None };
+    if let Some(replay) = &mut cx.timeline.replay {
+        replay.ran_until = now;
     }
+}
 
-    /// Lets the displayed branch follow the clock from now on, until the user goes to another position.
-    pub(super) fn start_branch_clock(&mut self) {
-        let now = if self.is_at_open_end() { self.clock } else { None };
-        if let Some(replay) = &mut self.timeline.replay {
-            replay.ran_until = now;
-        }
+/// Tells the charts of each running cluster how much time has passed.
+pub(crate) fn extend_charts(cx: &mut Context, passed: Duration) {
+    let runs = !cx.stands_still();
+    let replay = cx.timeline.replay.as_mut().filter(|_replay| runs);
+    let live = cx.timeline.live.as_mut().filter(|live| !live.view.conditions.paused);
+    for Observed { view, .. } in replay.map(|replay| &mut replay.observed).into_iter().chain(live) {
+        view.series.wait(passed, view.conditions.slow);
     }
+}
 
-    /// Tells the charts of each running cluster how much time has passed.
-    pub(crate) fn extend_charts(&mut self, passed: Duration) {
-        let runs = !self.stands_still();
-        let replay = self.timeline.replay.as_mut().filter(|_replay| runs);
-        let live = self.timeline.live.as_mut().filter(|live| !live.view.conditions.paused);
-        for Observed { view, .. } in
-            replay.map(|replay| &mut replay.observed).into_iter().chain(live)
-        {
-            view.series.wait(passed, view.conditions.slow);
-        }
+/// Pauses the branch after a goal or a breakpoint.
+pub(super) fn pause_branch(cx: &mut Context) {
+    let (branch, _) = cx.timeline.position();
+    if cx.timeline.is_protected(branch) || !cx.timeline.is_at_end() {
+        return;
     }
-
-    /// Pauses the branch after a goal or a breakpoint.
-    pub(super) fn pause_branch(&mut self) {
-        let (branch, _) = self.timeline.position();
-        if self.timeline.is_protected(branch) || !self.timeline.is_at_end() {
-            return;
-        }
-        let Some(replay) = &mut self.timeline.replay else { return };
-        let mut conditions = replay.cluster.view().conditions.clone();
-        if !conditions.paused {
-            conditions.paused = true;
-            replay.cluster.set_conditions(conditions).expect("a simulated cluster accepts all");
-            self.follow_replay(Origin::Branch);
-        }
+    let Some(replay) = &mut cx.timeline.replay else { return };
+    let mut conditions = replay.cluster.view().conditions.clone();
+    if !conditions.paused {
+        conditions.paused = true;
+        replay.cluster.set_conditions(conditions).expect("a simulated cluster accepts all");
+        follow_replay(cx, Origin::Branch);
     }
+}
 
-    /// Runs the displayed branch up to the present.
-    pub(crate) fn run_branch(&mut self) {
-        if self.stands_still() || self.is_replaying() {
-            return;
-        }
-        let Some(now) = self.clock else {
-            return;
-        };
-        let Some(replay) = &mut self.timeline.replay else { return };
-        let elapsed = now.saturating_sub(replay.ran_until.replace(now).unwrap_or(now));
-        let error = replay.cluster.run_for(elapsed.min(LEAP_MAX)).err();
-        let version = self.view().version;
-        self.follow_replay(Origin::Branch);
-        self.feedback.revision += u64::from(self.view().version != version);
-        let full = self.timeline.branch().ended.map(|ended| ended.to_string());
-        if let Some(reason) = error.map(|error| error.to_string()).or(full) {
-            self.pause_branch();
-            self.notify(format!("the branch is paused: {reason}"), Severity::Bad);
-        }
+/// Runs the displayed branch up to the present.
+pub(crate) fn run_branch(cx: &mut Context) {
+    if cx.stands_still() || cx.is_replaying() {
+        return;
+    }
+    let Some(now) = cx.clock else {
+        return;
+    };
+    let Some(replay) = &mut cx.timeline.replay else { return };
+    let elapsed = now.saturating_sub(replay.ran_until.replace(now).unwrap_or(now));
+    let error = replay.cluster.run_for(elapsed.min(LEAP_MAX)).err();
+    let version = cx.view().version;
+    follow_replay(cx, Origin::Branch);
+    cx.feedback.revision += u64::from(cx.view().version != version);
+    let full = cx.timeline.branch().ended.map(|ended| ended.to_string());
+    if let Some(reason) = error.map(|error| error.to_string()).or(full) {
+        pause_branch(cx);
+        cx.notify(format!("the branch is paused: {reason}"), Severity::Bad);
     }
 }
 

@@ -2,55 +2,52 @@
 
 use crate::area;
 use crate::context::Context;
+use crate::context::actions::jobs::seek_first;
 use crate::shell::action::PastAction;
 use crate::text;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::compare::{Comparison, ComparisonRow, compare};
 use epaxos_core::timeline::tree::BranchId;
 
-impl Context {
-    /// Shows the differences between two branches. The default of the first is the parent of the
-    /// current branch, and the default of the second is the current branch.
-    pub(super) fn compare(&mut self, one: Option<&str>, other: Option<&str>) -> Result<(), String> {
-        let (here, _) = self.timeline.position();
-        let run_tree = &mut self.timeline.run_tree;
-        let fork = run_tree.get(here).and_then(|branch| branch.fork).map(|(from, _)| from);
-        let none = "main has no parent branch; name a branch to compare it with".to_owned();
-        let one = one.map_or(fork.ok_or(none), |name| run_tree.named(name))?;
-        let other = other.map_or(Ok(here), |name| run_tree.named(name))?;
-        if one == other {
-            return Err("a branch cannot be compared with itself; name another one".to_owned());
-        }
-        let mut ends = Vec::new();
-        let name = |id: BranchId| self.timeline.run_tree.get(id).map(|branch| branch.name.clone());
-        let command = PastAction::Compare(name(one), name(other));
-        if self.seek_first(one, u64::MAX, command.clone())
-            || self.seek_first(other, u64::MAX, command)
-        {
-            return Ok(());
-        }
-        let run_tree = &mut self.timeline.run_tree;
-        for branch in [one, other] {
-            ends.push(run_tree.at(branch, u64::MAX).map_err(|error| error.to_string())?);
-        }
-        let views = [0, 1].map(|run| epaxos_core::control::cluster::Cluster::view(&ends[run]));
-        let comparison = compare(views);
-        let names = [one, other].map(|id: BranchId| {
-            run_tree.get(id).map_or_else(String::new, |branch| branch.name.clone())
-        });
-        let title = format!("compare {} {}", names[0], names[1]);
-        let output = if self.front_end().has_screen() {
-            lines(
-                &comparison,
-                &names,
-                usize::from(area::inner(area::window(self.surface.area)).width),
-            )
-        } else {
-            sentences(&comparison, &names)
-        };
-        self.show_result(title, Ok(output));
-        Ok(())
+/// Shows the differences between two branches. The default of the first is the parent of the
+/// current branch, and the default of the second is the current branch.
+pub(super) fn compare_branches(
+    cx: &mut Context,
+    one: Option<&str>,
+    other: Option<&str>,
+) -> Result<(), String> {
+    let (here, _) = cx.timeline.position();
+    let run_tree = &mut cx.timeline.run_tree;
+    let fork = run_tree.get(here).and_then(|branch| branch.fork).map(|(from, _)| from);
+    let none = "main has no parent branch; name a branch to compare it with".to_owned();
+    let one = one.map_or(fork.ok_or(none), |name| run_tree.named(name))?;
+    let other = other.map_or(Ok(here), |name| run_tree.named(name))?;
+    if one == other {
+        return Err("a branch cannot be compared with itself; name another one".to_owned());
     }
+    let mut ends = Vec::new();
+    let name = |id: BranchId| cx.timeline.run_tree.get(id).map(|branch| branch.name.clone());
+    let command = PastAction::Compare(name(one), name(other));
+    if seek_first(cx, one, u64::MAX, command.clone()) || seek_first(cx, other, u64::MAX, command) {
+        return Ok(());
+    }
+    let run_tree = &mut cx.timeline.run_tree;
+    for branch in [one, other] {
+        ends.push(run_tree.at(branch, u64::MAX).map_err(|error| error.to_string())?);
+    }
+    let views = [0, 1].map(|run| epaxos_core::control::cluster::Cluster::view(&ends[run]));
+    let comparison = compare(views);
+    let names = [one, other].map(|id: BranchId| {
+        run_tree.get(id).map_or_else(String::new, |branch| branch.name.clone())
+    });
+    let title = format!("compare {} {}", names[0], names[1]);
+    let output = if cx.front_end().has_screen() {
+        lines(&comparison, &names, usize::from(area::inner(area::window(cx.surface.area)).width))
+    } else {
+        sentences(&comparison, &names)
+    };
+    cx.show_result(title, Ok(output));
+    Ok(())
 }
 
 /// Formats the comparison in two columns: the first step that differs, the values that differ, one line

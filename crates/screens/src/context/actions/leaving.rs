@@ -3,6 +3,8 @@
 
 use crate::context::Context;
 use crate::context::RunKind;
+use crate::context::actions::checking::check_reset;
+use crate::context::actions::jobs::cancel_search;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::network::NetworkConditions;
 
@@ -16,25 +18,25 @@ impl Context {
             && tree.check_reproducible().is_ok()
             && tree.iter().any(|(_, branch)| !branch.is_empty())
     }
+}
 
-    /// Whether this is a cluster of the monitor that the user has done nothing with.
-    pub(crate) fn is_untouched(&self) -> bool {
-        self.check_reset().is_ok()
-            && self.showing().is_live()
-            && !self.timeline.has_work()
-            && self.timeline.is_idle()
-            && self.view().log.is_empty()
-            && self.view().load.is_none()
-            && self.view().conditions == NetworkConditions::default()
-    }
+/// Whether this is a cluster of the monitor that the user has done nothing with.
+pub(crate) fn is_untouched(cx: &Context) -> bool {
+    check_reset(cx).is_ok()
+        && cx.showing().is_live()
+        && !cx.timeline.has_work()
+        && cx.timeline.is_idle()
+        && cx.view().log.is_empty()
+        && cx.view().load.is_none()
+        && cx.view().conditions == NetworkConditions::default()
+}
 
-    /// Ends the work on a run that another one replaces. Describes what the user may still wait for.
-    pub(crate) fn abandon(&mut self) -> Vec<String> {
-        let live = self.timeline.live_or_shown();
-        let load = live.view.load.map(|_| "the load has stopped".to_owned());
-        let waiting = Some(live.requests.pending.len()).filter(|count| *count > 0);
-        let waiting = waiting.map(|it| format!("{} ended early", counted(it, "waiting command")));
-        let search = self.cancel_search().then(|| "the search has stopped".to_owned());
-        [load, waiting, search].into_iter().flatten().collect()
-    }
+/// Ends the work on a run that another one replaces. Describes what the user may still wait for.
+pub(crate) fn abandon(cx: &mut Context) -> Vec<String> {
+    let live = cx.timeline.live_or_shown();
+    let load = live.view.load.map(|_| "the load has stopped".to_owned());
+    let waiting = Some(live.requests.pending.len()).filter(|count| *count > 0);
+    let waiting = waiting.map(|it| format!("{} ended early", counted(it, "waiting command")));
+    let search = cancel_search(cx).then(|| "the search has stopped".to_owned());
+    [load, waiting, search].into_iter().flatten().collect()
 }

@@ -1,5 +1,8 @@
 //! Plays the step of a lesson with the controls of the player.
 
+use crate::context::actions::timeline::go_to;
+use crate::context::actions::timeline::jump;
+use crate::context::actions::timeline::show_replay;
 use crate::context::lesson_step::StepFilm;
 use crate::context::{Context, Navigation};
 
@@ -18,63 +21,62 @@ impl Context {
     pub(crate) fn is_film_playing(&self) -> bool {
         self.playback.on && self.is_within_film()
     }
+}
 
-    /// Plays a step that the user has just reached.
-    pub(crate) fn introduce_step(&mut self) {
-        if !self.settings.reduces_motion {
-            self.play_film();
-        }
+/// Plays a step that the user has just reached.
+pub(crate) fn introduce_step(cx: &mut Context) {
+    if !cx.settings.reduces_motion {
+        play_film(cx);
     }
+}
 
-    /// Goes on after a pause, or plays the step again.
-    pub(super) fn play_film(&mut self) {
-        let Some(film) = self.film() else { return };
-        if film.has_ended() {
-            if self.jump(self.timeline.position().0, film.start).is_err() {
-                return;
-            }
-            self.timeline.film.iter_mut().for_each(|film| film.now = 0.0);
-        }
-        self.feedback.clear_message();
-        self.playback.on = true;
-        self.playback.last = self.clock;
-    }
-
-    /// Takes the steps that are due.
-    pub(crate) fn run_film(&mut self) {
-        if !self.is_film_playing() {
+/// Goes on after a pause, or plays the step again.
+pub(super) fn play_film(cx: &mut Context) {
+    let Some(film) = cx.film() else { return };
+    if film.has_ended() {
+        if jump(cx, cx.timeline.position().0, film.start).is_err() {
             return;
         }
-        let Some((film, now)) = self.timeline.film.as_mut().zip(self.clock) else { return };
-        let elapsed = now.saturating_sub(self.playback.last.replace(now).unwrap_or(now));
-        film.advance(elapsed.mul_f64(self.playback.factor()));
-        let due = film.position();
-        let has_ended = film.has_ended();
-        let (branch, at) = self.timeline.position();
-        if has_ended || (at + 1..=due).any(|next| self.go_to(branch, next).is_err()) {
-            return self.finish_film();
-        }
-        if due > at {
-            self.navigate(Navigation::LastStep);
-        }
-        // The messages of the last step still travel.
-        self.playback.on = true;
-        self.feedback.revision += 1;
+        cx.timeline.film.iter_mut().for_each(|film| film.now = 0.0);
     }
+    cx.feedback.clear_message();
+    cx.playback.on = true;
+    cx.playback.last = cx.clock;
+}
 
-    /// Shows the result of the step at once.
-    pub(crate) fn finish_film(&mut self) {
-        let Some((film, (branch, end))) = self.timeline.film.as_mut().zip(self.timeline.lesson)
-        else {
-            return;
-        };
-        film.now = f64::INFINITY;
-        let result = film.result.clone();
-        let subject = film.subject();
-        self.show_replay(branch, end, result);
-        if self.selection.follow {
-            self.selection.instance = subject.or(self.selection.instance);
-        }
-        self.navigate(Navigation::LastStep);
+/// Takes the steps that are due.
+pub(crate) fn run_film(cx: &mut Context) {
+    if !cx.is_film_playing() {
+        return;
     }
+    let Some((film, now)) = cx.timeline.film.as_mut().zip(cx.clock) else { return };
+    let elapsed = now.saturating_sub(cx.playback.last.replace(now).unwrap_or(now));
+    film.advance(elapsed.mul_f64(cx.playback.factor()));
+    let due = film.position();
+    let has_ended = film.has_ended();
+    let (branch, at) = cx.timeline.position();
+    if has_ended || (at + 1..=due).any(|next| go_to(cx, branch, next).is_err()) {
+        return finish_film(cx);
+    }
+    if due > at {
+        cx.navigate(Navigation::LastStep);
+    }
+    // The messages of the last step still travel.
+    cx.playback.on = true;
+    cx.feedback.revision += 1;
+}
+
+/// Shows the result of the step at once.
+pub(crate) fn finish_film(cx: &mut Context) {
+    let Some((film, (branch, end))) = cx.timeline.film.as_mut().zip(cx.timeline.lesson) else {
+        return;
+    };
+    film.now = f64::INFINITY;
+    let result = film.result.clone();
+    let subject = film.subject();
+    show_replay(cx, branch, end, result);
+    if cx.selection.follow {
+        cx.selection.instance = subject.or(cx.selection.instance);
+    }
+    cx.navigate(Navigation::LastStep);
 }

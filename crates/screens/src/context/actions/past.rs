@@ -2,107 +2,118 @@
 
 use crate::context::Context;
 use crate::context::Severity;
+use crate::context::actions::branches::begin_branch;
+use crate::context::actions::branches::delete_branch;
+use crate::context::actions::challenge::restart_challenge;
+use crate::context::actions::challenge::undo_move;
+use crate::context::actions::comparing::compare_branches;
+use crate::context::actions::following::release_views;
+use crate::context::actions::jobs::seek_first;
+use crate::context::actions::lessons::turn_pages_back;
+use crate::context::actions::replaying::continue_what_if;
+use crate::context::actions::timeline::go_along;
+use crate::context::actions::timeline::go_to;
+use crate::context::actions::timeline::report_position;
+use crate::context::actions::timeline::show_live;
+use crate::context::actions::timeline::step_back;
 use crate::context::showing::Showing;
 use crate::shell::action::Destination;
 use crate::shell::action::PastAction;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::command::text;
 
-impl Context {
-    pub(crate) fn travel(&mut self, action: PastAction) -> Result<(), String> {
-        match action {
-            PastAction::StepBack => self.take_back(1),
-            PastAction::Back(count) if self.lesson().is_some() && self.showing().is_lesson() => {
-                self.turn_pages_back(count)
-            }
-            PastAction::Back(count) => self.take_back(count),
-            PastAction::Start if self.showing().is_of_challenge() => self.restart_challenge(),
-            PastAction::Start => self.go_to_destination(&Destination::Start)?,
-            PastAction::GoTo(destination) => self.go_to_destination(&destination)?,
-            PastAction::PreviousAction => self.go_along(self.timeline.nearest_action(false)),
-            PastAction::NextAction => self.go_along(self.timeline.nearest_action(true)),
-            PastAction::PreviousFork => self.go_along(self.timeline.nearest_fork(false)),
-            PastAction::NextFork => self.go_along(self.timeline.nearest_fork(true)),
-            PastAction::Bookmark(name) => {
-                let name = self.timeline.bookmark(name);
-                let name = text(name.as_bytes());
-                self.notify(format!("goto {name} returns to this position"), Severity::Good);
-            }
-            PastAction::Branch(name) => self.begin_branch(name.as_deref())?,
-            PastAction::Branches => {
-                self.show_result("branches".to_owned(), Ok(self.timeline.list_branches()))
-            }
-            PastAction::Switch(name) => {
-                self.go_to(self.timeline.run_tree.named(&name)?, u64::MAX)?;
-                self.report_position(Ok(()));
-            }
-            PastAction::Delete(name) => self.delete_branch(&name)?,
-            PastAction::Rename(old, new) => {
-                let (shown, _) = self.timeline.position();
-                let id = old.map_or(Ok(shown), |old| self.timeline.run_tree.named(&old))?;
-                self.timeline.run_tree.rename(id, &new)?;
-            }
-            PastAction::WhatIf(entry, change, name) => {
-                self.what_if(entry, &change, name.as_deref())?
-            }
-            PastAction::Compare(one, other) => self.compare(one.as_deref(), other.as_deref())?,
+pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String> {
+    match action {
+        PastAction::StepBack => take_back(cx, 1),
+        PastAction::Back(count) if cx.lesson().is_some() && cx.showing().is_lesson() => {
+            turn_pages_back(cx, count)
         }
-        Ok(())
+        PastAction::Back(count) => take_back(cx, count),
+        PastAction::Start if cx.showing().is_of_challenge() => restart_challenge(cx),
+        PastAction::Start => go_to_destination(cx, &Destination::Start)?,
+        PastAction::GoTo(destination) => go_to_destination(cx, &destination)?,
+        PastAction::PreviousAction => go_along(cx, cx.timeline.nearest_action(false)),
+        PastAction::NextAction => go_along(cx, cx.timeline.nearest_action(true)),
+        PastAction::PreviousFork => go_along(cx, cx.timeline.nearest_fork(false)),
+        PastAction::NextFork => go_along(cx, cx.timeline.nearest_fork(true)),
+        PastAction::Bookmark(name) => {
+            let name = cx.timeline.bookmark(name);
+            let name = text(name.as_bytes());
+            cx.notify(format!("goto {name} returns to this position"), Severity::Good);
+        }
+        PastAction::Branch(name) => begin_branch(cx, name.as_deref())?,
+        PastAction::Branches => {
+            cx.show_result("branches".to_owned(), Ok(cx.timeline.list_branches()))
+        }
+        PastAction::Switch(name) => {
+            go_to(cx, cx.timeline.run_tree.named(&name)?, u64::MAX)?;
+            report_position(cx, Ok(()));
+        }
+        PastAction::Delete(name) => delete_branch(cx, &name)?,
+        PastAction::Rename(old, new) => {
+            let (shown, _) = cx.timeline.position();
+            let id = old.map_or(Ok(shown), |old| cx.timeline.run_tree.named(&old))?;
+            cx.timeline.run_tree.rename(id, &new)?;
+        }
+        PastAction::WhatIf(entry, change, name) => {
+            start_what_if(cx, entry, &change, name.as_deref())?
+        }
+        PastAction::Compare(one, other) => compare_branches(cx, one.as_deref(), other.as_deref())?,
     }
+    Ok(())
+}
 
-    /// Goes back by moves of a challenge, or else by steps, at most to the start.
-    pub(crate) fn take_back(&mut self, count: u32) {
-        if self.showing() != Showing::Challenge {
-            return self.step_back(count.into());
-        }
-        self.playback.on = false;
-        for _ in 0..count {
-            let before = self.timeline.position();
-            self.undo_move();
-            if self.timeline.position() == before {
-                break;
-            }
+/// Goes back by moves of a challenge, or else by steps, at most to the start.
+pub(crate) fn take_back(cx: &mut Context, count: u32) {
+    if cx.showing() != Showing::Challenge {
+        return step_back(cx, count.into());
+    }
+    cx.playback.on = false;
+    for _ in 0..count {
+        let before = cx.timeline.position();
+        undo_move(cx);
+        if cx.timeline.position() == before {
+            break;
         }
     }
+}
 
-    fn go_to_destination(&mut self, destination: &Destination) -> Result<(), String> {
-        let is_now = *destination == Destination::Now;
-        if is_now && self.timeline.is_live() {
-            let left = self.timeline.branch();
-            let way_back =
-                left.fork.map(|_| format!("; switch {} returns to the branch", left.name));
-            self.show_live();
-            self.notify(
-                format!("this is the live cluster{}", way_back.unwrap_or_default()),
-                Severity::Plain,
-            );
-        } else {
-            let (branch, at) = self.timeline.resolve_destination(destination)?;
-            self.go_to(branch, at)?;
-            self.report_position(Ok(()));
-        }
-        if is_now {
-            self.release_views();
-        }
-        Ok(())
+fn go_to_destination(cx: &mut Context, destination: &Destination) -> Result<(), String> {
+    let is_now = *destination == Destination::Now;
+    if is_now && cx.timeline.is_live() {
+        let left = cx.timeline.branch();
+        let way_back = left.fork.map(|_| format!("; switch {} returns to the branch", left.name));
+        show_live(cx);
+        cx.notify(
+            format!("this is the live cluster{}", way_back.unwrap_or_default()),
+            Severity::Plain,
+        );
+    } else {
+        let (branch, at) = cx.timeline.resolve_destination(destination)?;
+        go_to(cx, branch, at)?;
+        report_position(cx, Ok(()));
     }
+    if is_now {
+        release_views(cx);
+    }
+    Ok(())
+}
 
-    /// Changes a step in a new branch, and shows the result. Without a number, this is the selected
-    /// step or the last one.
-    fn what_if(
-        &mut self,
-        at: Option<u64>,
-        change: &StepChange,
-        name: Option<&str>,
-    ) -> Result<(), String> {
-        let (of, here) = self.timeline.position();
-        let default = || self.selection.focused.entry.or(here.checked_sub(1));
-        let at = at.or_else(default).ok_or("the run has no step to change")?;
-        let command = PastAction::WhatIf(Some(at), change.clone(), name.map(str::to_owned));
-        if self.seek_first(of, at, command) {
-            return Ok(());
-        }
-        let what_if = self.timeline.run_tree.start_what_if(of, at, change, name)?;
-        self.continue_what_if(Box::new(what_if))
+/// Changes a step in a new branch, and shows the result. Without a number, this is the selected
+/// step or the last one.
+fn start_what_if(
+    cx: &mut Context,
+    at: Option<u64>,
+    change: &StepChange,
+    name: Option<&str>,
+) -> Result<(), String> {
+    let (of, here) = cx.timeline.position();
+    let default = || cx.selection.focused.entry.or(here.checked_sub(1));
+    let at = at.or_else(default).ok_or("the run has no step to change")?;
+    let command = PastAction::WhatIf(Some(at), change.clone(), name.map(str::to_owned));
+    if seek_first(cx, of, at, command) {
+        return Ok(());
     }
+    let what_if = cx.timeline.run_tree.start_what_if(of, at, change, name)?;
+    continue_what_if(cx, Box::new(what_if))
 }

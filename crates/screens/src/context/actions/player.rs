@@ -2,6 +2,15 @@
 
 use std::time::Duration;
 
+use crate::context::actions::clocks::start_branch_clock;
+use crate::context::actions::consent::has_consent_to;
+use crate::context::actions::lesson_step::play_film;
+use crate::context::actions::lesson_step::run_film;
+use crate::context::actions::playback::set_rate;
+use crate::context::actions::playback::start_playback;
+use crate::context::actions::submitting::submit;
+use crate::context::actions::timeline::go_to_and_report;
+use crate::context::actions::timeline::skip_steps;
 use crate::context::player::{Ahead, Player};
 use crate::context::{Context, Severity};
 use crate::keys::KeyContext;
@@ -36,123 +45,121 @@ impl Context {
             fastest: (!self.is_read_only() && !self.view().config.external).then_some(fastest),
         }
     }
+}
 
-    fn play_or_pause(&mut self) {
-        match self.ahead() {
-            _ if self.playback.on => self.playback.on = false,
-            _ if self.film().is_some() => self.play_film(),
-            Ahead::RecordedSteps | Ahead::Deliveries => self.start_playback(),
-            // In a script, a branch stands still between any two commands.
-            Ahead::Time
-                if self.view().conditions.paused || self.has_real_time() && self.stands_still() =>
-            {
-                self.submit(ScriptCommand::Run);
+fn play_or_pause(cx: &mut Context) {
+    match cx.ahead() {
+        _ if cx.playback.on => cx.playback.on = false,
+        _ if cx.film().is_some() => play_film(cx),
+        Ahead::RecordedSteps | Ahead::Deliveries => start_playback(cx),
+        // In a script, a branch stands still between any two commands.
+        Ahead::Time if cx.view().conditions.paused || cx.has_real_time() && cx.stands_still() => {
+            submit(cx, ScriptCommand::Run);
+        }
+        Ahead::Time => submit(cx, ScriptCommand::Pause),
+        Ahead::Nothing => cx.notify(cx.showing().end(), Severity::Plain),
+    }
+}
+
+/// Executes `play`. In a script, it pauses the cluster and delivers one message at a time.
+fn play_or_stop(cx: &mut Context) {
+    if cx.has_real_time() || cx.playback.on || cx.ahead() != Ahead::Time {
+        return play_or_pause(cx);
+    }
+    if !has_consent_to(cx, &ScriptCommand::Pause) {
+        return;
+    }
+    start_playback(cx);
+    if !cx.view().conditions.paused {
+        submit(cx, ScriptCommand::Pause);
+    }
+}
+
+/// Shows the next step, and stays there.
+pub(super) fn take_step(cx: &mut Context) {
+    cx.playback.on = false;
+    match cx.ahead() {
+        Ahead::RecordedSteps => skip_steps(cx, 1),
+        Ahead::Nothing => cx.notify(cx.showing().end(), Severity::Plain),
+        Ahead::Time | Ahead::Deliveries => {
+            // An earlier message would hide the preview of each later step.
+            if cx.has_real_time() {
+                cx.feedback.clear_message();
             }
-            Ahead::Time => self.submit(ScriptCommand::Pause),
-            Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
+            submit(cx, ScriptCommand::Step(StepCount::Some(1)));
         }
     }
+}
 
-    /// Executes `play`. In a script, it pauses the cluster and delivers one message at a time.
-    fn play(&mut self) {
-        if self.has_real_time() || self.playback.on || self.ahead() != Ahead::Time {
-            return self.play_or_pause();
-        }
-        if !self.has_consent_to(&ScriptCommand::Pause) {
-            return;
-        }
-        self.start_playback();
-        if !self.view().conditions.paused {
-            self.submit(ScriptCommand::Pause);
-        }
+/// Changes the speed that the player shows.
+fn change_speed(cx: &mut Context, change: RateChange) {
+    if !cx.player().is_speed_of_cluster() {
+        set_rate(cx, change);
+    } else if let Some(slow) = cx.player().next_slow_motion(change) {
+        cx.feedback.clear_message();
+        submit(cx, NetworkChange::Slow(slow).into());
+    } else {
+        let word = if change == RateChange::Faster { "faster" } else { "slower" };
+        cx.notify(format!("the cluster cannot go {word}"), Severity::Plain);
     }
+}
 
-    /// Shows the next step, and stays there.
-    pub(super) fn step(&mut self) {
-        self.playback.on = false;
-        match self.ahead() {
-            Ahead::RecordedSteps => self.skip_steps(1),
-            Ahead::Nothing => self.notify(self.showing().end(), Severity::Plain),
-            Ahead::Time | Ahead::Deliveries => {
-                // An earlier message would hide the preview of each later step.
-                if self.has_real_time() {
-                    self.feedback.clear_message();
-                }
-                self.submit(ScriptCommand::Step(StepCount::Some(1)));
-            }
+/// Performs a control of the player.
+pub(crate) fn control_player(cx: &mut Context, action: PlayerAction) {
+    match action {
+        PlayerAction::PauseOrRun => play_or_pause(cx),
+        PlayerAction::Step if waits_for_release(cx, action.into()) => {}
+        PlayerAction::Step => take_step(cx),
+        PlayerAction::Play if cx.has_real_time() && cx.player().is_playing() => {
+            cx.notify("it is playing already; pause stops it", Severity::Plain);
         }
+        PlayerAction::Play | PlayerAction::Stop | PlayerAction::PlayOrStop => play_or_stop(cx),
+        PlayerAction::Faster => change_speed(cx, RateChange::Faster),
+        PlayerAction::Slower => change_speed(cx, RateChange::Slower),
+        PlayerAction::Speed(change) => set_rate(cx, change),
     }
+}
 
-    /// Changes the speed that the player shows.
-    fn change_speed(&mut self, change: RateChange) {
-        if !self.player().is_speed_of_cluster() {
-            self.set_rate(change);
-        } else if let Some(slow) = self.player().next_slow_motion(change) {
-            self.feedback.clear_message();
-            self.submit(NetworkChange::Slow(slow).into());
-        } else {
-            let word = if change == RateChange::Faster { "faster" } else { "slower" };
-            self.notify(format!("the cluster cannot go {word}"), Severity::Plain);
-        }
-    }
+/// Whether a step key is still pressed after steps through a replay reached the end of its run.
+pub(crate) fn waits_for_release(cx: &mut Context, action: Action) -> bool {
+    let Some(pressed) = &mut cx.playback.reached_end else { return false };
+    *pressed = true;
+    let key = cx.key(KeyContext::Normal, action);
+    let place = if cx.showing().is_live() { "the live cluster" } else { "the last step" };
+    let message = format!("this is {place}; release {key} before the next step");
+    cx.notify(message, Severity::Plain);
+    true
+}
 
-    /// Performs a control of the player.
-    pub(crate) fn control(&mut self, action: PlayerAction) {
-        match action {
-            PlayerAction::PauseOrRun => self.play_or_pause(),
-            PlayerAction::Step if self.waits_for_release(action.into()) => {}
-            PlayerAction::Step => self.step(),
-            PlayerAction::Play if self.has_real_time() && self.player().is_playing() => {
-                self.notify("it is playing already; pause stops it", Severity::Plain);
-            }
-            PlayerAction::Play | PlayerAction::Stop | PlayerAction::PlayOrStop => self.play(),
-            PlayerAction::Faster => self.change_speed(RateChange::Faster),
-            PlayerAction::Slower => self.change_speed(RateChange::Slower),
-            PlayerAction::Speed(change) => self.set_rate(change),
-        }
+/// Takes the next step if it is due.
+pub(super) fn play_next_step(cx: &mut Context, now: Duration) {
+    if cx.is_within_film() {
+        return run_film(cx);
     }
-
-    /// Whether a step key is still pressed after steps through a replay reached the end of its run.
-    pub(crate) fn waits_for_release(&mut self, action: Action) -> bool {
-        let Some(pressed) = &mut self.playback.reached_end else { return false };
-        *pressed = true;
-        let key = self.key(KeyContext::Normal, action);
-        let place = if self.showing().is_live() { "the live cluster" } else { "the last step" };
-        let message = format!("this is {place}; release {key} before the next step");
-        self.notify(message, Severity::Plain);
-        true
+    // The playback waits for the previous step.
+    if !cx.playback.on || !cx.timeline.is_idle() {
+        return;
     }
-
-    /// Takes the next step if it is due.
-    pub(super) fn play_next_step(&mut self, now: Duration) {
-        if self.is_within_film() {
-            return self.run_film();
-        }
-        // The playback waits for the previous step.
-        if !self.playback.on || !self.timeline.is_idle() {
-            return;
-        }
-        // If a tick arrives slightly early, the step must not wait for the next tick.
-        let interval = self.playback.interval();
-        let due = self.playback.last.is_none_or(|last| now + TICK_TOLERANCE >= last + interval);
-        if !due {
-            return;
-        }
-        self.playback.last = Some(now);
-        if self.ahead() == Ahead::RecordedSteps {
-            let (branch, at) = self.timeline.position();
-            self.go_to_and_report(branch, at + 1);
-            self.start_branch_clock();
-            self.feedback.revision += 1;
-            return;
-        }
-        if !self.allows(&PlayerAction::Step.into()) {
-            self.playback.on = false;
-            self.notify("no message is left to deliver", Severity::Plain);
-            return;
-        }
-        self.submit(ScriptCommand::Step(StepCount::Some(1)));
+    // If a tick arrives slightly early, the step must not wait for the next tick.
+    let interval = cx.playback.interval();
+    let due = cx.playback.last.is_none_or(|last| now + TICK_TOLERANCE >= last + interval);
+    if !due {
+        return;
     }
+    cx.playback.last = Some(now);
+    if cx.ahead() == Ahead::RecordedSteps {
+        let (branch, at) = cx.timeline.position();
+        go_to_and_report(cx, branch, at + 1);
+        start_branch_clock(cx);
+        cx.feedback.revision += 1;
+        return;
+    }
+    if !cx.allows(&PlayerAction::Step.into()) {
+        cx.playback.on = false;
+        cx.notify("no message is left to deliver", Severity::Plain);
+        return;
+    }
+    submit(cx, ScriptCommand::Step(StepCount::Some(1)));
 }
 
 /// How early a tick may arrive.

@@ -1,5 +1,8 @@
 //! The selected message or timer: predicts its effect, and triggers it.
 
+use crate::context::actions::branch_execution::serve_branch;
+use crate::context::actions::requests::send;
+use crate::context::actions::submitting::submit;
 use crate::context::{Context, Navigation, Severity};
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
@@ -63,48 +66,46 @@ impl Context {
             PendingInput::Wake(replica) => format!("if {replica}'s timer fires: {effect}"),
         })
     }
+}
 
-    /// Selects a message in the list of held ones. Pauses the own cluster if the message would move on.
-    pub(crate) fn pick_message(&mut self, id: MessageId) {
-        let Some(held) = self.view().in_flight.get(id).and_then(|flight| flight.held) else {
-            let advice = "pause, or type slow, to catch a message";
-            return self.notify(format!("{id} is no longer in flight; {advice}"), Severity::Plain);
-        };
-        self.feedback.clear_message();
-        if held != HeldBy::Rule && !self.stands_still() && !self.is_elsewhere() {
-            self.submit(ScriptCommand::Pause);
-        }
-        self.derived.subject.is_held = false;
-        self.navigate(Navigation::Deliverable(id));
+/// Selects a message in the list of held ones. Pauses the own cluster if the message would move on.
+pub(crate) fn pick_message(cx: &mut Context, id: MessageId) {
+    let Some(held) = cx.view().in_flight.get(id).and_then(|flight| flight.held) else {
+        let advice = "pause, or type slow, to catch a message";
+        return cx.notify(format!("{id} is no longer in flight; {advice}"), Severity::Plain);
+    };
+    cx.feedback.clear_message();
+    if held != HeldBy::Rule && !cx.stands_still() && !cx.is_elsewhere() {
+        submit(cx, ScriptCommand::Pause);
     }
+    cx.derived.subject.is_held = false;
+    cx.navigate(Navigation::Deliverable(id));
+}
 
-    /// Requests the prediction for the selected message or timer, unless it is known or pending.
-    /// A lesson does not reveal its next step.
-    pub(crate) fn request_preview(&mut self) {
-        let is_predictable = !self.view().config.external;
-        let Some(next) = self.selection.input.filter(|_| is_predictable) else { return };
-        let receiver = match next {
-            PendingInput::Deliver(id) => {
-                self.view().in_flight.get(id).map(|flight| flight.envelope.to)
-            }
-            PendingInput::Wake(replica) => Some(replica),
-        };
-        let Some(replica) = receiver.filter(|_| !self.timeline.is_in_lesson()) else { return };
-        let replica = self.view().replica(replica);
-        // In a running cluster, a prediction is outdated immediately. The ticks discard it, which
-        // leads to a new request.
-        let steps = if self.view().conditions.paused { replica.steps } else { 0 };
-        let subject = (next, steps);
-        let preview = &self.requests().preview;
-        let known = preview.answer.as_ref().is_some_and(|(answered, _)| *answered == subject);
-        if known || preview.pending.is_some() || !replica.up {
-            return;
-        }
-        let requests = &mut self.timeline.shown_mut().requests;
-        let id = requests.number();
-        requests.preview.pending = Some((id, subject));
-        let command = ScriptCommand::Inspect(Inspection::Preview(next));
-        self.send(self.timeline.addressee(), id, Order::Command(command));
-        self.serve_branch();
+/// Requests the prediction for the selected message or timer, unless it is known or pending.
+/// A lesson does not reveal its next step.
+pub(crate) fn request_preview(cx: &mut Context) {
+    let is_predictable = !cx.view().config.external;
+    let Some(next) = cx.selection.input.filter(|_| is_predictable) else { return };
+    let receiver = match next {
+        PendingInput::Deliver(id) => cx.view().in_flight.get(id).map(|flight| flight.envelope.to),
+        PendingInput::Wake(replica) => Some(replica),
+    };
+    let Some(replica) = receiver.filter(|_| !cx.timeline.is_in_lesson()) else { return };
+    let replica = cx.view().replica(replica);
+    // In a running cluster, a prediction is outdated immediately. The ticks discard it, which
+    // leads to a new request.
+    let steps = if cx.view().conditions.paused { replica.steps } else { 0 };
+    let subject = (next, steps);
+    let preview = &cx.requests().preview;
+    let known = preview.answer.as_ref().is_some_and(|(answered, _)| *answered == subject);
+    if known || preview.pending.is_some() || !replica.up {
+        return;
     }
+    let requests = &mut cx.timeline.shown_mut().requests;
+    let id = requests.number();
+    requests.preview.pending = Some((id, subject));
+    let command = ScriptCommand::Inspect(Inspection::Preview(next));
+    send(cx, cx.timeline.addressee(), id, Order::Command(command));
+    serve_branch(cx);
 }

@@ -8,18 +8,6 @@ use epaxos_core::explain::explain;
 use epaxos_core::explain::question::{About, Question};
 
 impl Context {
-    /// Resets the questions if another item is selected.
-    pub(crate) fn sync_questions(&mut self) {
-        let subject = Some(SelectedSubject::of(&self.selection, self.view()));
-        let is_open = self.questions.is_open;
-        let keeps_typed = is_open && self.questions.typed.is_some();
-        if self.questions.subject != subject && !keeps_typed {
-            self.questions = QuestionSelection { is_open, subject, ..QuestionSelection::default() };
-        }
-        let count = self.suggested_questions().len();
-        self.questions.question = self.questions.question.min(count.saturating_sub(1));
-    }
-
     /// Returns the available questions: the typed one first, then the suggested ones.
     pub(crate) fn suggested_questions(&self) -> Vec<Question> {
         let subject = SelectedSubject::of(&self.selection, self.view());
@@ -49,47 +37,59 @@ impl Context {
         Some((self.questions.question, questions.len(), explain(self.view(), question)))
     }
 
-    /// Shows the answer to a typed question.
-    pub(crate) fn ask(&mut self, question: Question) {
-        self.sync_questions();
-        self.questions.typed = Some(question);
-        self.questions.question = 0;
-        self.questions.clause = 0;
-        self.navigate(Navigation::Answer);
-    }
-
-    /// Moves to another clause, or to another question.
-    pub(crate) fn move_in_answer(&mut self, to: Movement) {
-        let Some((question, questions, answer)) = self.answer() else { return };
-        let last = answer.clauses.len().saturating_sub(1);
-        match to {
-            Movement::Left | Movement::Right => {
-                let by = to.by(1);
-                self.questions.question =
-                    question.saturating_add_signed(by).min(questions.saturating_sub(1));
-                self.questions.clause = 0;
-            }
-            _ => {
-                let clause = self.questions.clause.min(last);
-                self.questions.clause = clause.saturating_add_signed(to.by(last.max(1))).min(last);
-            }
-        }
-    }
-
-    /// Goes to the evidence for the selected clause.
-    pub(crate) fn follow_link(&mut self) {
-        let Some((.., answer)) = self.answer() else { return };
-        let last = answer.clauses.len().saturating_sub(1);
-        let clause = answer.clauses.get(self.questions.clause.min(last));
-        match clause.and_then(|clause| clause.link) {
-            Some(link) => self.navigate(Navigation::Link(link)),
-            None => self.notify("this clause has no link", Severity::Plain),
-        }
-    }
-
     /// Returns the question and its answer as text.
     pub fn answer_text(&self) -> Option<String> {
         let (.., answer) = self.answer()?;
         Some(format!("{} {}", answer.question, answer.paragraph()))
+    }
+}
+
+/// Resets the questions if another item is selected.
+pub(crate) fn sync_questions(cx: &mut Context) {
+    let subject = Some(SelectedSubject::of(&cx.selection, cx.view()));
+    let is_open = cx.questions.is_open;
+    let keeps_typed = is_open && cx.questions.typed.is_some();
+    if cx.questions.subject != subject && !keeps_typed {
+        cx.questions = QuestionSelection { is_open, subject, ..QuestionSelection::default() };
+    }
+    let count = cx.suggested_questions().len();
+    cx.questions.question = cx.questions.question.min(count.saturating_sub(1));
+}
+
+/// Shows the answer to a typed question.
+pub(crate) fn show_question(cx: &mut Context, question: Question) {
+    sync_questions(cx);
+    cx.questions.typed = Some(question);
+    cx.questions.question = 0;
+    cx.questions.clause = 0;
+    cx.navigate(Navigation::Answer);
+}
+
+/// Moves to another clause, or to another question.
+pub(crate) fn move_in_answer(cx: &mut Context, to: Movement) {
+    let Some((question, questions, answer)) = cx.answer() else { return };
+    let last = answer.clauses.len().saturating_sub(1);
+    match to {
+        Movement::Left | Movement::Right => {
+            let by = to.by(1);
+            cx.questions.question =
+                question.saturating_add_signed(by).min(questions.saturating_sub(1));
+            cx.questions.clause = 0;
+        }
+        _ => {
+            let clause = cx.questions.clause.min(last);
+            cx.questions.clause = clause.saturating_add_signed(to.by(last.max(1))).min(last);
+        }
+    }
+}
+
+/// Goes to the evidence for the selected clause.
+pub(crate) fn follow_link(cx: &mut Context) {
+    let Some((.., answer)) = cx.answer() else { return };
+    let last = answer.clauses.len().saturating_sub(1);
+    let clause = answer.clauses.get(cx.questions.clause.min(last));
+    match clause.and_then(|clause| clause.link) {
+        Some(link) => cx.navigate(Navigation::Link(link)),
+        None => cx.notify("this clause has no link", Severity::Plain),
     }
 }

@@ -2,6 +2,13 @@
 
 use crate::context::Context;
 use crate::context::Severity;
+use crate::context::actions::branches::begin_branch;
+use crate::context::actions::clocks::pause_branch;
+use crate::context::actions::jobs::keep_job;
+use crate::context::actions::reports::follow_replay;
+use crate::context::actions::timeline::go_to;
+use crate::context::actions::timeline::go_to_and_report;
+use crate::context::actions::timeline::show_replay;
 use crate::context::jobs::AfterSeek;
 use crate::context::jobs::BranchAdvance;
 use crate::context::jobs::Job;
@@ -28,133 +35,125 @@ enum AdvanceResult {
     Breakpoint,
 }
 
-impl Context {
-    /// Does a slice of a seek. Returns the action that has waited for its end.
-    pub(super) fn continue_seek(
-        &mut self,
-        mut seek: Box<Seek>,
-        then: AfterSeek,
-    ) -> Result<Option<Action>, String> {
-        let is_done = self.timeline.run_tree.continue_seek(&mut seek, STEPS_PER_SLICE);
-        if !is_done.map_err(|error| error.to_string())? {
-            self.keep_job(Job::Seek(seek, then));
-            return Ok(None);
+/// Does a slice of a seek. Returns the action that has waited for its end.
+pub(super) fn continue_seek(
+    cx: &mut Context,
+    mut seek: Box<Seek>,
+    then: AfterSeek,
+) -> Result<Option<Action>, String> {
+    let is_done = cx.timeline.run_tree.continue_seek(&mut seek, STEPS_PER_SLICE);
+    if !is_done.map_err(|error| error.to_string())? {
+        keep_job(cx, Job::Seek(seek, then));
+        return Ok(None);
+    }
+    cx.feedback.clear_message();
+    let AfterSeek::Perform(action) = then else {
+        go_to_and_report(cx, seek.branch(), seek.at());
+        return Ok(None);
+    };
+    Ok(Some(action))
+}
+
+/// Starts or continues a what-if branch.
+pub(super) fn continue_what_if(cx: &mut Context, mut what_if: Box<WhatIf>) -> Result<(), String> {
+    if !cx.timeline.run_tree.continue_what_if(&mut what_if, STEPS_PER_SLICE)? {
+        keep_job(cx, Job::WhatIf(what_if));
+        return Ok(());
+    }
+    let branch = what_if.branch();
+    let restless = what_if.is_restless();
+    let cluster = what_if.into_cluster();
+    let len = cx.timeline.run_tree.get(branch).map_or(0, Branch::len);
+    show_replay(cx, branch, len, cluster);
+    let name = cx.timeline.branch().name.clone();
+    let end = if restless {
+        format!(", up to {}: timers still fire", humantime::format_duration(FREE_RUN_MAX))
+    } else {
+        String::new()
+    };
+    let message = format!("{name} is the run with this change{end}; compare lists the differences");
+    cx.notify(message, Severity::Good);
+    Ok(())
+}
+
+/// Continues a branch for one slice, and shows the result at the end.
+pub(super) fn continue_advance(cx: &mut Context, mut advance: BranchAdvance) {
+    let output = match advance_slice(cx, &mut advance) {
+        Ok(AdvanceResult::More) => {
+            return keep_job(cx, Job::Advance(advance));
         }
-        self.feedback.clear_message();
-        let AfterSeek::Perform(action) = then else {
-            self.go_to_and_report(seek.branch(), seek.at());
-            return Ok(None);
-        };
-        Ok(Some(action))
-    }
-
-    /// Starts or continues a what-if branch.
-    pub(super) fn continue_what_if(&mut self, mut what_if: Box<WhatIf>) -> Result<(), String> {
-        if !self.timeline.run_tree.continue_what_if(&mut what_if, STEPS_PER_SLICE)? {
-            self.keep_job(Job::WhatIf(what_if));
-            return Ok(());
-        }
-        let branch = what_if.branch();
-        let restless = what_if.is_restless();
-        let cluster = what_if.into_cluster();
-        let len = self.timeline.run_tree.get(branch).map_or(0, Branch::len);
-        self.show_replay(branch, len, cluster);
-        let name = self.timeline.branch().name.clone();
-        let end = if restless {
-            format!(", up to {}: timers still fire", humantime::format_duration(FREE_RUN_MAX))
-        } else {
-            String::new()
-        };
-        let message =
-            format!("{name} is the run with this change{end}; compare lists the differences");
-        self.notify(message, Severity::Good);
-        Ok(())
-    }
-
-    /// Continues a branch for one slice, and shows the result at the end.
-    pub(super) fn continue_advance(&mut self, mut advance: BranchAdvance) {
-        let output = match self.advance_slice(&mut advance) {
-            Ok(AdvanceResult::More) => {
-                return self.keep_job(Job::Advance(advance));
-            }
-            Ok(AdvanceResult::Breakpoint) => return,
-            Ok(AdvanceResult::Idle) => match (&advance.goal, &self.timeline.replay) {
-                (Some(goal), None) => {
-                    Err(format!("{goal} was not reached before the live cluster"))
-                }
-                (Some(goal), Some(replay)) => Err(replay.missed(goal)),
-                (None, Some(replay))
-                    if !self.has_real_time()
-                        && advance.output.is_empty()
-                        && self.feedback.answered == advance.answered_before =>
-                {
-                    Ok(Vec::from_iter(replay.suggest_sleep()))
-                }
-                (None, _) => Ok(advance.output),
-            },
-            Ok(AdvanceResult::GoalMet(at)) => {
-                let goal = advance.goal.map(|goal| goal.to_string()).unwrap_or_default();
-                return self.notify(format!("{goal} at #{at}"), Severity::Good);
-            }
-            Err(sentence) => Err(sentence),
-        };
-        self.show_result(advance.title, output);
-    }
-
-    fn advance_slice(&mut self, advance: &mut BranchAdvance) -> Result<AdvanceResult, String> {
-        for _ in 0..STEPS_PER_SLICE {
-            let (before, last_hit) = (self.view().log.len(), self.view().breakpoint_hit.clone());
-            let violations = self.checks().violations().len();
-            if !self.advance_one(advance)? {
-                return Ok(AdvanceResult::Idle);
-            }
-            let mut new = (before..self.view().log.len()).filter_map(|id| self.view().log.get(id));
-            if let Some(goal) = &advance.goal
-                && (!goal.violation || self.checks().violations().len() > violations)
-                && let Some(at) =
-                    new.find(|entry| goal.is_seen(entry, self.view())).map(|entry| entry.id)
+        Ok(AdvanceResult::Breakpoint) => return,
+        Ok(AdvanceResult::Idle) => match (&advance.goal, &cx.timeline.replay) {
+            (Some(goal), None) => Err(format!("{goal} was not reached before the live cluster")),
+            (Some(goal), Some(replay)) => Err(replay.missed(goal)),
+            (None, Some(replay))
+                if !cx.has_real_time()
+                    && advance.output.is_empty()
+                    && cx.feedback.answered == advance.answered_before =>
             {
-                self.pause_branch();
-                return Ok(AdvanceResult::GoalMet(at));
+                Ok(Vec::from_iter(replay.suggest_sleep()))
             }
-            if self.view().breakpoint_hit != last_hit {
-                self.pause_branch();
-                return Ok(AdvanceResult::Breakpoint);
-            }
+            (None, _) => Ok(advance.output),
+        },
+        Ok(AdvanceResult::GoalMet(at)) => {
+            let goal = advance.goal.map(|goal| goal.to_string()).unwrap_or_default();
+            return cx.notify(format!("{goal} at #{at}"), Severity::Good);
         }
-        Ok(AdvanceResult::More)
-    }
+        Err(sentence) => Err(sentence),
+    };
+    cx.show_result(advance.title, output);
+}
 
-    /// Advances by one entry: along the recorded steps first, then with new ones. Returns whether
-    /// anything moved.
-    fn advance_one(&mut self, advance: &mut BranchAdvance) -> Result<bool, String> {
-        let (branch, at) = self.timeline.position();
-        if self.has_next_step() {
-            return self.go_to(branch, at + 1).map(|()| true);
+fn advance_slice(cx: &mut Context, advance: &mut BranchAdvance) -> Result<AdvanceResult, String> {
+    for _ in 0..STEPS_PER_SLICE {
+        let (before, last_hit) = (cx.view().log.len(), cx.view().breakpoint_hit.clone());
+        let violations = cx.checks().violations().len();
+        if !advance_one(cx, advance)? {
+            return Ok(AdvanceResult::Idle);
         }
-        let goes_on = |replay: &Replay| {
-            replay.can_move() || advance.goal.is_some() && replay.next_timer().is_some()
-        };
-        if self.timeline.is_protected(branch)
-            && self.timeline.replay.as_deref().is_some_and(goes_on)
+        let mut new = (before..cx.view().log.len()).filter_map(|id| cx.view().log.get(id));
+        if let Some(goal) = &advance.goal
+            && (!goal.violation || cx.checks().violations().len() > violations)
+            && let Some(at) = new.find(|entry| goal.is_seen(entry, cx.view())).map(|entry| entry.id)
         {
-            self.begin_branch(None)?;
+            pause_branch(cx);
+            return Ok(AdvanceResult::GoalMet(at));
         }
-        let Some(replay) = &mut self.timeline.replay else { return Ok(false) };
-        let paused = replay.cluster.view().conditions.paused;
-        let advanced = if advance.goal.is_some() && !paused {
-            let deadline = advance.deadline.unwrap_or_else(|| free_run::deadline(&replay.cluster));
-            advance.deadline = Some(deadline);
-            free_run::advance(&mut replay.cluster, deadline)?
-        } else if paused {
-            let next = steppable(replay.cluster.view()).next().map(|flight| flight.envelope.id);
-            next.map(|id| deliver_with_faults(&mut replay.cluster, id)).transpose()?.is_some()
-        } else {
-            replay.cluster.move_one(advance.delayed)?
-        };
-        self.follow_replay(Origin::Branch);
-        Ok(advanced)
+        if cx.view().breakpoint_hit != last_hit {
+            pause_branch(cx);
+            return Ok(AdvanceResult::Breakpoint);
+        }
     }
+    Ok(AdvanceResult::More)
+}
+
+/// Advances by one entry: along the recorded steps first, then with new ones. Returns whether
+/// anything moved.
+fn advance_one(cx: &mut Context, advance: &mut BranchAdvance) -> Result<bool, String> {
+    let (branch, at) = cx.timeline.position();
+    if cx.has_next_step() {
+        return go_to(cx, branch, at + 1).map(|()| true);
+    }
+    let goes_on = |replay: &Replay| {
+        replay.can_move() || advance.goal.is_some() && replay.next_timer().is_some()
+    };
+    if cx.timeline.is_protected(branch) && cx.timeline.replay.as_deref().is_some_and(goes_on) {
+        begin_branch(cx, None)?;
+    }
+    let Some(replay) = &mut cx.timeline.replay else { return Ok(false) };
+    let paused = replay.cluster.view().conditions.paused;
+    let advanced = if advance.goal.is_some() && !paused {
+        let deadline = advance.deadline.unwrap_or_else(|| free_run::deadline(&replay.cluster));
+        advance.deadline = Some(deadline);
+        free_run::advance(&mut replay.cluster, deadline)?
+    } else if paused {
+        let next = steppable(replay.cluster.view()).next().map(|flight| flight.envelope.id);
+        next.map(|id| deliver_with_faults(&mut replay.cluster, id)).transpose()?.is_some()
+    } else {
+        replay.cluster.move_one(advance.delayed)?
+    };
+    follow_replay(cx, Origin::Branch);
+    Ok(advanced)
 }
 
 /// The number of steps in one slice.

@@ -1,5 +1,8 @@
 //! Searches for a schedule from the displayed position.
 
+use crate::context::actions::jobs::seek_first;
+use crate::context::actions::jobs::start_task;
+use crate::context::actions::timeline::go_to;
 use crate::context::checks::Checks;
 use crate::context::jobs::SearchStart;
 use crate::context::task::Work;
@@ -12,75 +15,74 @@ use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_protocol::rules::removed::RemovedRule;
 
-impl Context {
-    /// Starts the search for a schedule that reaches a goal.
-    pub(crate) fn find(&mut self, goal: Goal) -> Result<(), String> {
-        self.timeline.run_tree.check_reproducible()?;
-        if RemovedRule::of(self.view().config.options.rules).is_some() {
-            return Err("find cannot search a run with a rule off".to_owned());
-        }
-        if let Some(search) = self.jobs.search() {
-            return Err(format!("a search for {} is still running; cancel stops it", search.goal));
-        }
-        let from = self.timeline.position();
-        let (branch, at) = from;
-        let is_live = self.showing().is_live();
-        if is_live && let Some(ended) = self.timeline.run_tree.main().ended {
-            return Err(format!("a search cannot start here: {ended}"));
-        }
-        if let Some(message) = already_met(&goal, self.view(), self.checks()) {
-            self.notify(message, Severity::Plain);
-            return Ok(());
-        }
-        if self.seek_first(branch, at, Action::Find(goal.clone())) {
-            return Ok(());
-        }
-        let as_text = as_text(&goal);
-        self.notify(with_advice(format!("searching for {goal}{as_text}"), &goal), Severity::Plain);
-        let cluster = self.timeline.run_tree.at(branch, at).map_err(|error| error.to_string())?;
-        let work = Work::Search(Box::new(ScheduleSearch::new(&cluster, goal.clone())));
-        self.start_task(
-            format!("searching for {goal}"),
-            work,
-            Some(SearchStart { goal, from, is_live }),
-        );
-        Ok(())
+/// Starts the search for a schedule that reaches a goal.
+pub(crate) fn start_search(cx: &mut Context, goal: Goal) -> Result<(), String> {
+    cx.timeline.run_tree.check_reproducible()?;
+    if RemovedRule::of(cx.view().config.options.rules).is_some() {
+        return Err("find cannot search a run with a rule off".to_owned());
     }
+    if let Some(search) = cx.jobs.search() {
+        return Err(format!("a search for {} is still running; cancel stops it", search.goal));
+    }
+    let from = cx.timeline.position();
+    let (branch, at) = from;
+    let is_live = cx.showing().is_live();
+    if is_live && let Some(ended) = cx.timeline.run_tree.main().ended {
+        return Err(format!("a search cannot start here: {ended}"));
+    }
+    if let Some(message) = already_met(&goal, cx.view(), cx.checks()) {
+        cx.notify(message, Severity::Plain);
+        return Ok(());
+    }
+    if seek_first(cx, branch, at, Action::Find(goal.clone())) {
+        return Ok(());
+    }
+    let as_text = as_text(&goal);
+    cx.notify(with_advice(format!("searching for {goal}{as_text}"), &goal), Severity::Plain);
+    let cluster = cx.timeline.run_tree.at(branch, at).map_err(|error| error.to_string())?;
+    let work = Work::Search(Box::new(ScheduleSearch::new(&cluster, goal.clone())));
+    start_task(
+        cx,
+        format!("searching for {goal}"),
+        work,
+        Some(SearchStart { goal, from, is_live }),
+    );
+    Ok(())
+}
 
-    /// Creates a branch with the result, and shows it unless that would disturb the user.
-    pub(super) fn show_search_result(&mut self, search: SearchStart, outcome: SearchOutcome) {
-        let is_live = self.showing().is_live();
-        let moved = self.timeline.position() != search.from || is_live != search.is_live;
-        let disturbs = self.surface.is_user_busy || moved;
-        let SearchStart { goal, from: (from, at), .. } = search;
-        let SearchOutcome::Run { steps, shortest, wrong } = outcome else {
-            let message = format!("no schedule found for {goal}: the search has reached its limit");
-            return self.notify(with_advice(message, &goal), Severity::Bad);
-        };
-        let conditions = match self.timeline.run_tree.at(from, at) {
-            Ok(cluster) => cluster.view().conditions.clone(),
-            Err(error) => return self.notify(error.to_string(), Severity::Bad),
-        };
-        let count = steps.len();
-        let run_tree = &mut self.timeline.run_tree;
-        let branch = match run_tree.branch(from, at, &conditions, None) {
-            Ok(branch) => branch,
-            Err(sentence) => return self.notify(sentence, Severity::Bad),
-        };
-        for step in steps {
-            run_tree.add_step(branch, step);
-        }
-        let name = run_tree.get(branch).map(|it| it.name.clone()).unwrap_or_default();
-        if !disturbs && let Err(sentence) = self.go_to(branch, u64::MAX) {
-            return self.notify(sentence, Severity::Bad);
-        }
-        let steps = counted(count, "step");
-        let how = shortest.map_or_else(String::new, |among| format!(", and {among}"));
-        let opens =
-            if disturbs { format!("switch {name} shows it") } else { format!("this is {name}") };
-        let violation = wrong.map(|violation| format!("; {violation}")).unwrap_or_default();
-        self.notify(format!("{goal}: found in {steps}{how}; {opens}{violation}"), Severity::Good);
+/// Creates a branch with the result, and shows it unless that would disturb the user.
+pub(super) fn show_search_result(cx: &mut Context, search: SearchStart, outcome: SearchOutcome) {
+    let is_live = cx.showing().is_live();
+    let moved = cx.timeline.position() != search.from || is_live != search.is_live;
+    let disturbs = cx.surface.is_user_busy || moved;
+    let SearchStart { goal, from: (from, at), .. } = search;
+    let SearchOutcome::Run { steps, shortest, wrong } = outcome else {
+        let message = format!("no schedule found for {goal}: the search has reached its limit");
+        return cx.notify(with_advice(message, &goal), Severity::Bad);
+    };
+    let conditions = match cx.timeline.run_tree.at(from, at) {
+        Ok(cluster) => cluster.view().conditions.clone(),
+        Err(error) => return cx.notify(error.to_string(), Severity::Bad),
+    };
+    let count = steps.len();
+    let run_tree = &mut cx.timeline.run_tree;
+    let branch = match run_tree.branch(from, at, &conditions, None) {
+        Ok(branch) => branch,
+        Err(sentence) => return cx.notify(sentence, Severity::Bad),
+    };
+    for step in steps {
+        run_tree.add_step(branch, step);
     }
+    let name = run_tree.get(branch).map(|it| it.name.clone()).unwrap_or_default();
+    if !disturbs && let Err(sentence) = go_to(cx, branch, u64::MAX) {
+        return cx.notify(sentence, Severity::Bad);
+    }
+    let steps = counted(count, "step");
+    let how = shortest.map_or_else(String::new, |among| format!(", and {among}"));
+    let opens =
+        if disturbs { format!("switch {name} shows it") } else { format!("this is {name}") };
+    let violation = wrong.map(|violation| format!("; {violation}")).unwrap_or_default();
+    cx.notify(format!("{goal}: found in {steps}{how}; {opens}{violation}"), Severity::Good);
 }
 
 /// Returns a message if a run has already reached a goal.

@@ -21,48 +21,47 @@ impl Context {
                 || self.waits().next_actor().is_some()
         })
     }
+}
 
-    /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
-    pub(super) fn follow_proposal(&mut self, id: InstanceId, commands: &[Command]) {
-        let Observed { proposals, requests, .. } = self.timeline.shown();
-        let is_own = |command: &Command| {
-            proposals.get(&command.request).is_some_and(|proposal| requests.is_latest(proposal))
-        };
-        let is_typed = commands.iter().any(is_own)
-            && std::mem::take(&mut self.derived.subject.awaits_proposal);
-        let is_next = if self.may_change_subject() {
-            is_typed || self.clock.is_none() || self.is_stepping()
-        } else {
-            self.selection.instance.is_none()
-        };
-        if is_next {
-            self.selection.instance = Some(id);
-            self.derived.subject.is_picked = false;
-        }
+/// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
+pub(super) fn follow_proposal(cx: &mut Context, id: InstanceId, commands: &[Command]) {
+    let Observed { proposals, requests, .. } = cx.timeline.shown();
+    let is_own = |command: &Command| {
+        proposals.get(&command.request).is_some_and(|proposal| requests.is_latest(proposal))
+    };
+    let is_typed =
+        commands.iter().any(is_own) && std::mem::take(&mut cx.derived.subject.awaits_proposal);
+    let is_next = if may_change_subject(cx) {
+        is_typed || cx.clock.is_none() || cx.is_stepping()
+    } else {
+        cx.selection.instance.is_none()
+    };
+    if is_next {
+        cx.selection.instance = Some(id);
+        cx.derived.subject.is_picked = false;
     }
+}
 
-    fn may_change_subject(&self) -> bool {
-        self.selection.follow && !self.demo.as_ref().is_some_and(Demo::tells_recovery)
-    }
+fn may_change_subject(cx: &Context) -> bool {
+    cx.selection.follow && !cx.demo.as_ref().is_some_and(Demo::tells_recovery)
+}
 
-    /// Continues the story, and begins the next one when it is due.
-    pub(crate) fn sync_subject(&mut self) {
-        if self.is_stepping() {
-            return self.derived.subject.rest(self.timeline.view());
-        }
-        let now = self.picture_clock().unwrap_or_default();
-        self.derived.subject.is_picked &= self.selection.follow || self.is_elsewhere();
-        let mut has_changed =
-            self.derived.subject.tell(self.timeline.view(), self.selection.instance, now);
-        if self.may_change_subject()
-            && self.clock.is_some()
-            && !self.stands_still()
-            && let Some(next) = self.derived.subject.successor(self.view(), now)
-        {
-            self.selection.instance = Some(next);
-            self.derived.subject.is_picked = true;
-            has_changed |= self.derived.subject.tell(self.timeline.view(), Some(next), now);
-        }
-        self.feedback.revision += u64::from(has_changed);
+/// Continues the story, and begins the next one when it is due.
+pub(crate) fn sync_subject(cx: &mut Context) {
+    if cx.is_stepping() {
+        return cx.derived.subject.rest(cx.timeline.view());
     }
+    let now = cx.picture_clock().unwrap_or_default();
+    cx.derived.subject.is_picked &= cx.selection.follow || cx.is_elsewhere();
+    let mut has_changed = cx.derived.subject.tell(cx.timeline.view(), cx.selection.instance, now);
+    if may_change_subject(cx)
+        && cx.clock.is_some()
+        && !cx.stands_still()
+        && let Some(next) = cx.derived.subject.successor(cx.view(), now)
+    {
+        cx.selection.instance = Some(next);
+        cx.derived.subject.is_picked = true;
+        has_changed |= cx.derived.subject.tell(cx.timeline.view(), Some(next), now);
+    }
+    cx.feedback.revision += u64::from(has_changed);
 }

@@ -2,50 +2,60 @@
 
 use crate::context::Context;
 use crate::context::Ticked;
+use crate::context::actions::challenge::sync_challenge;
+use crate::context::actions::clocks::extend_charts;
+use crate::context::actions::clocks::run_branch;
+use crate::context::actions::clocks::sync_clocks;
+use crate::context::actions::demo::advance_demo;
+use crate::context::actions::jobs::announce_tasks;
+use crate::context::actions::lessons::sync_lesson;
+use crate::context::actions::player::play_next_step;
+use crate::context::actions::reports::report_fates;
+use crate::context::actions::reports::report_violation;
+use crate::context::actions::run_until::check_until_idle;
+use crate::context::actions::subject::sync_subject;
 use std::time::Duration;
 
-impl Context {
-    /// Updates what several panes derive from the view.
-    pub(crate) fn sync(&mut self) {
-        self.sync_lesson();
-        self.sync_challenge();
-        self.timeline.sync_film();
-        self.derived.held.sync(self.timeline.view());
-        self.derived.watching.sync(self.timeline.view(), self.timeline.switches);
-        self.selection.sync(self.timeline.view());
-        self.sync_clocks();
-        self.sync_subject();
-        self.report_fates();
-        self.derived.neighbourhood.follow(
-            self.timeline.view(),
-            self.selection.instance,
-            self.selection.observer,
-        );
-    }
+/// Updates what several panes derive from the view.
+pub(crate) fn sync_derived(cx: &mut Context) {
+    sync_lesson(cx);
+    sync_challenge(cx);
+    cx.timeline.sync_film();
+    cx.derived.held.sync(cx.timeline.view());
+    cx.derived.watching.sync(cx.timeline.view(), cx.timeline.switches);
+    cx.selection.sync(cx.timeline.view());
+    sync_clocks(cx);
+    sync_subject(cx);
+    report_fates(cx);
+    cx.derived.neighbourhood.follow(
+        cx.timeline.view(),
+        cx.selection.instance,
+        cx.selection.observer,
+    );
+}
 
-    /// Processes the time since the start. Returns what has changed.
-    pub(crate) fn tick(&mut self, now: Duration) -> Ticked {
-        let passed = self.derived.charts.advance(now);
-        self.extend_charts(passed);
-        self.run_branch();
-        self.derived.charts.tick(self.timeline.view(), &self.timeline.live_or_shown().view);
-        let stores = self.derived.digests.tick(self.timeline.view(), now);
-        let checks = self.timeline.shown_mut().checks.tick(now);
-        self.report_violation();
-        self.playback.tick();
-        if !self.view().conditions.paused {
-            self.timeline.shown_mut().requests.preview.forget();
-        }
-        let busy = self.timeline.tick_requests();
-        let has_forgotten = self.feedback.answers.tick(now);
-        self.feedback.revision += u64::from(busy || has_forgotten);
-        self.check_until_idle();
-        self.announce_tasks(now);
-        self.play_next_step(now);
-        self.advance_demo(now);
-        self.sync_clocks();
-        self.sync_subject();
-        self.feedback.revision += u64::from(self.waits().next_actor().is_some());
-        Ticked { now: self.derived.picture_clock.at(now), stores, checks }
+/// Processes the time since the start. Returns what has changed.
+pub(crate) fn tick_run(cx: &mut Context, now: Duration) -> Ticked {
+    let passed = cx.derived.charts.advance(now);
+    extend_charts(cx, passed);
+    run_branch(cx);
+    cx.derived.charts.tick(cx.timeline.view(), &cx.timeline.live_or_shown().view);
+    let stores = cx.derived.digests.tick(cx.timeline.view(), now);
+    let checks = cx.timeline.shown_mut().checks.tick(now);
+    report_violation(cx);
+    cx.playback.tick();
+    if !cx.view().conditions.paused {
+        cx.timeline.shown_mut().requests.preview.forget();
     }
+    let busy = cx.timeline.tick_requests();
+    let has_forgotten = cx.feedback.answers.tick(now);
+    cx.feedback.revision += u64::from(busy || has_forgotten);
+    check_until_idle(cx);
+    announce_tasks(cx, now);
+    play_next_step(cx, now);
+    advance_demo(cx, now);
+    sync_clocks(cx);
+    sync_subject(cx);
+    cx.feedback.revision += u64::from(cx.waits().next_actor().is_some());
+    Ticked { now: cx.derived.picture_clock.at(now), stores, checks }
 }

@@ -2,6 +2,12 @@
 
 use crate::context::Context;
 use crate::context::Severity;
+use crate::context::actions::branch_execution::serve_branch;
+use crate::context::actions::jobs::start_task;
+use crate::context::actions::replaying::continue_advance;
+use crate::context::actions::replaying::continue_seek;
+use crate::context::actions::replaying::continue_what_if;
+use crate::context::actions::schedule_search::show_search_result;
 use crate::context::jobs::Job;
 use crate::context::jobs::TaskJob;
 use crate::context::notice::Notice;
@@ -20,103 +26,98 @@ use epaxos_core::timeline::branch_format::token;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::tree::RunTree;
 
-impl Context {
-    /// Writes the displayed run in a format. `diagram` is the part that a space-time picture shows.
-    pub(crate) fn start_export(&mut self, target: Export, diagram: DiagramPart) {
-        let (branch, _) = self.timeline.position();
-        let title = format!("exporting {}", target.format);
-        let format = target.format;
-        let file = move |text: Result<String, String>| match text {
-            Ok(text) => TaskResult::File(target, text),
-            Err(sentence) => TaskResult::Said(Err(sentence)),
-        };
-        let work = match format {
-            ExportFormat::View(Format::SpaceTime) => {
-                let view = self.view().clone();
-                Work::export(move || file(Ok(space_time::picture(&view, &diagram))))
-            }
-            ExportFormat::View(format) => {
-                let view = self.view().clone();
-                Work::export(move || file(Ok(export::export(format, &view))))
-            }
-            ExportFormat::Branch(format) => {
-                let run = self.timeline.run_tree.extract(branch);
-                Work::export(move || file(format.write(&run, BranchId::MAIN)))
-            }
-            ExportFormat::Comparison => {
-                let run_tree = self.timeline.run_tree.clone();
-                Work::export(move || file(comparison(run_tree, branch)))
-            }
-        };
-        self.start_task(title, work, None);
-    }
-
-    /// Packs the displayed branch into one line.
-    pub(crate) fn start_token(&mut self) {
-        let run = self.timeline.run_tree.extract(self.timeline.position().0);
-        let work = Work::once(move || match token(&run, BranchId::MAIN) {
-            Ok(token) => TaskResult::Token(token),
-            Err(sentence) => TaskResult::Said(Err(sentence)),
-        });
-        self.start_task("packing the token".to_owned(), work, None);
-    }
-
-    /// Repeats the displayed branch on a new cluster.
-    pub(crate) fn start_rerun(&mut self) {
-        let run = self.timeline.run_tree.extract(self.timeline.position().0);
-        let rerun = self.settings.rerun;
-        let title = format!("repeating {} on a new cluster", self.timeline.branch().name);
-        self.notify(title.clone(), Severity::Plain);
-        self.start_task(title, Work::once(move || TaskResult::Said(rerun(&run))), None);
-    }
-
-    /// Does a slice of the job that the user waits for most. Returns the action that has waited for its end.
-    pub(crate) fn continue_job(&mut self) -> Result<Option<Action>, String> {
-        self.feedback.revision += u64::from(self.is_replaying());
-        match self.jobs.take(Job::replays) {
-            Some(Job::Seek(seek, then)) => return self.continue_seek(seek, then),
-            Some(Job::WhatIf(what_if)) => self.continue_what_if(what_if)?,
-            Some(Job::Advance(advance)) => self.continue_advance(advance),
-            _ if self.timeline.is_branch_busy() => self.serve_branch(),
-            _ => self.continue_task(),
+/// Writes the displayed run in a format. `diagram` is the part that a space-time picture shows.
+pub(crate) fn start_export(cx: &mut Context, target: Export, diagram: DiagramPart) {
+    let (branch, _) = cx.timeline.position();
+    let title = format!("exporting {}", target.format);
+    let format = target.format;
+    let file = move |text: Result<String, String>| match text {
+        Ok(text) => TaskResult::File(target, text),
+        Err(sentence) => TaskResult::Said(Err(sentence)),
+    };
+    let work = match format {
+        ExportFormat::View(Format::SpaceTime) => {
+            let view = cx.view().clone();
+            Work::export(move || file(Ok(space_time::picture(&view, &diagram))))
         }
-        Ok(None)
-    }
-
-    fn continue_task(&mut self) {
-        // A page must draw between two slices.
-        let states =
-            if self.front_end().is_in_browser() { STATES_AT_ONCE / 10 } else { STATES_AT_ONCE };
-        let Some(task) = self.jobs.tasks_mut().filter_map(|job| job.task.as_mut()).last() else {
-            return;
-        };
-        let ticket = task.ticket();
-        if let Some(result) = task.advance(states) {
-            self.finish_task(&ticket, result);
+        ExportFormat::View(format) => {
+            let view = cx.view().clone();
+            Work::export(move || file(Ok(export::export(format, &view))))
         }
-    }
-
-    /// Tells the result of a task. That of an export may outlast its run.
-    pub(crate) fn finish_task(&mut self, ticket: &Ticket, result: TaskResult) {
-        let job = self.jobs.take(|job| job.has_ticket(ticket));
-        self.feedback.revision += 1;
-        match result {
-            TaskResult::Found(outcome) => {
-                if let Some(Job::Task(TaskJob { search: Some(search), .. })) = job {
-                    self.show_search_result(search, outcome);
-                }
-            }
-            TaskResult::File(target, text) => {
-                self.feedback.effects.push(UiEffect::Write(target, text))
-            }
-            // A terminal or a browser may ignore the request to copy. The user can then copy it from the window.
-            TaskResult::Token(token) => {
-                self.feedback.effects.push(UiEffect::Copy(token.clone()));
-                self.tell(Notice::Window { title: "token".to_owned(), lines: vec![token] });
-            }
-            TaskResult::Said(Ok(sentence)) => self.notify(sentence, Severity::Good),
-            TaskResult::Said(Err(sentence)) => self.notify(sentence, Severity::Bad),
+        ExportFormat::Branch(format) => {
+            let run = cx.timeline.run_tree.extract(branch);
+            Work::export(move || file(format.write(&run, BranchId::MAIN)))
         }
+        ExportFormat::Comparison => {
+            let run_tree = cx.timeline.run_tree.clone();
+            Work::export(move || file(comparison(run_tree, branch)))
+        }
+    };
+    start_task(cx, title, work, None);
+}
+
+/// Packs the displayed branch into one line.
+pub(crate) fn start_token(cx: &mut Context) {
+    let run = cx.timeline.run_tree.extract(cx.timeline.position().0);
+    let work = Work::once(move || match token(&run, BranchId::MAIN) {
+        Ok(token) => TaskResult::Token(token),
+        Err(sentence) => TaskResult::Said(Err(sentence)),
+    });
+    start_task(cx, "packing the token".to_owned(), work, None);
+}
+
+/// Repeats the displayed branch on a new cluster.
+pub(crate) fn start_rerun(cx: &mut Context) {
+    let run = cx.timeline.run_tree.extract(cx.timeline.position().0);
+    let rerun = cx.settings.rerun;
+    let title = format!("repeating {} on a new cluster", cx.timeline.branch().name);
+    cx.notify(title.clone(), Severity::Plain);
+    start_task(cx, title, Work::once(move || TaskResult::Said(rerun(&run))), None);
+}
+
+/// Does a slice of the job that the user waits for most. Returns the action that has waited for its end.
+pub(crate) fn continue_job(cx: &mut Context) -> Result<Option<Action>, String> {
+    cx.feedback.revision += u64::from(cx.is_replaying());
+    match cx.jobs.take(Job::replays) {
+        Some(Job::Seek(seek, then)) => return continue_seek(cx, seek, then),
+        Some(Job::WhatIf(what_if)) => continue_what_if(cx, what_if)?,
+        Some(Job::Advance(advance)) => continue_advance(cx, advance),
+        _ if cx.timeline.is_branch_busy() => serve_branch(cx),
+        _ => continue_task(cx),
+    }
+    Ok(None)
+}
+
+fn continue_task(cx: &mut Context) {
+    // A page must draw between two slices.
+    let states = if cx.front_end().is_in_browser() { STATES_AT_ONCE / 10 } else { STATES_AT_ONCE };
+    let Some(task) = cx.jobs.tasks_mut().filter_map(|job| job.task.as_mut()).last() else {
+        return;
+    };
+    let ticket = task.ticket();
+    if let Some(result) = task.advance(states) {
+        finish_task(cx, &ticket, result);
+    }
+}
+
+/// Tells the result of a task. That of an export may outlast its run.
+pub(crate) fn finish_task(cx: &mut Context, ticket: &Ticket, result: TaskResult) {
+    let job = cx.jobs.take(|job| job.has_ticket(ticket));
+    cx.feedback.revision += 1;
+    match result {
+        TaskResult::Found(outcome) => {
+            if let Some(Job::Task(TaskJob { search: Some(search), .. })) = job {
+                show_search_result(cx, search, outcome);
+            }
+        }
+        TaskResult::File(target, text) => cx.feedback.effects.push(UiEffect::Write(target, text)),
+        // A terminal or a browser may ignore the request to copy. The user can then copy it from the window.
+        TaskResult::Token(token) => {
+            cx.feedback.effects.push(UiEffect::Copy(token.clone()));
+            cx.tell(Notice::Window { title: "token".to_owned(), lines: vec![token] });
+        }
+        TaskResult::Said(Ok(sentence)) => cx.notify(sentence, Severity::Good),
+        TaskResult::Said(Err(sentence)) => cx.notify(sentence, Severity::Bad),
     }
 }
 

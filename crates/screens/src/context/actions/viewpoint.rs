@@ -1,6 +1,10 @@
 //! What the user looks at, so that the monitor can take back a key that was meant as a letter.
 
 use crate::context::Context;
+use crate::context::actions::clocks::start_branch_clock;
+use crate::context::actions::lessons::show_page;
+use crate::context::actions::timeline::go_to_and_report;
+use crate::context::actions::timeline::show_live;
 use crate::context::course::list::Lessons;
 use crate::context::selection::Selection;
 use epaxos_core::timeline::tree::BranchId;
@@ -15,47 +19,45 @@ pub(crate) struct Viewpoint {
     lessons: Option<Lessons>,
 }
 
-impl Context {
-    pub(crate) fn viewpoint(&self) -> Viewpoint {
-        let position = (!self.showing().is_live()).then(|| self.timeline.position());
-        Viewpoint {
-            position,
-            selection: self.selection.clone(),
-            runs: !self.stands_still(),
-            lessons: self.course.lessons.clone(),
-        }
+pub(crate) fn viewpoint(cx: &Context) -> Viewpoint {
+    let position = (!cx.showing().is_live()).then(|| cx.timeline.position());
+    Viewpoint {
+        position,
+        selection: cx.selection.clone(),
+        runs: !cx.stands_still(),
+        lessons: cx.course.lessons.clone(),
     }
+}
 
-    pub(crate) fn return_to(
-        &mut self,
-        Viewpoint { position, selection, runs, lessons }: Viewpoint,
-    ) {
-        self.restore_lessons(lessons);
-        match position {
-            None => self.show_live(),
-            Some(position) if position == self.timeline.position() => {}
-            // The branch may have gone on since.
-            Some(_) if runs && !self.stands_still() => {}
-            Some((branch, at)) => self.go_to_and_report(branch, at),
-        }
-        if runs && self.stands_still() {
-            self.start_branch_clock();
-        }
-        self.feedback.clear_message();
-        self.selection = selection;
+pub(crate) fn return_to(
+    cx: &mut Context,
+    Viewpoint { position, selection, runs, lessons }: Viewpoint,
+) {
+    restore_lessons(cx, lessons);
+    match position {
+        None => show_live(cx),
+        Some(position) if position == cx.timeline.position() => {}
+        // The branch may have gone on since.
+        Some(_) if runs && !cx.stands_still() => {}
+        Some((branch, at)) => go_to_and_report(cx, branch, at),
     }
+    if runs && cx.stands_still() {
+        start_branch_clock(cx);
+    }
+    cx.feedback.clear_message();
+    cx.selection = selection;
+}
 
-    /// Returns to an earlier state of the same lesson. Its branch keeps the steps of a later page.
-    fn restore_lessons(&mut self, mut before: Option<Lessons>) {
-        let earlier_page = before.as_ref().and_then(Lessons::shown).map(|active| active.page);
-        if let Some((then, now)) = earlier_page.zip(self.lesson().map(|active| active.page))
-            && then != now
-        {
-            self.show_page(then);
-            if let Some((earlier, later)) = before.as_mut().zip(self.course.lessons.take()) {
-                earlier.active = later.active;
-            }
+/// Returns to an earlier state of the same lesson. Its branch keeps the steps of a later page.
+fn restore_lessons(cx: &mut Context, mut before: Option<Lessons>) {
+    let earlier_page = before.as_ref().and_then(Lessons::shown).map(|active| active.page);
+    if let Some((then, now)) = earlier_page.zip(cx.lesson().map(|active| active.page))
+        && then != now
+    {
+        show_page(cx, then);
+        if let Some((earlier, later)) = before.as_mut().zip(cx.course.lessons.take()) {
+            earlier.active = later.active;
         }
-        self.course.lessons = before;
     }
+    cx.course.lessons = before;
 }

@@ -36,7 +36,7 @@ impl Diagram<'_> {
         let client = lanes.client.saturating_sub(1);
         arrow::write(buffer, lanes, client, area.y, "client", theme.heading());
         let pointed = self.rows.lanes(self.cx.replicas());
-        let pointed = pointed.get(self.rows.lane.min(pointed.len().saturating_sub(1)));
+        let pointed = pointed.get(self.rows.lane.index.min(pointed.len().saturating_sub(1)));
         for (id, column) in &lanes.seen {
             let up = self.cx.view().replica(*id).up;
             let mut name = if up { id.to_string() } else { format!("{id}!") };
@@ -118,7 +118,7 @@ impl Diagram<'_> {
                 self.render_flight(buffer, Rect { y, height: 1, ..area }, flight);
             }
         }
-        let more = rows.in_flight.saturating_sub(flights);
+        let more = rows.flights.total.saturating_sub(flights);
         let last = area.bottom().saturating_sub(1);
         if more > 0 && last > area.y {
             self.render_lifelines_now(buffer, Rect { y: last, height: 1, ..area });

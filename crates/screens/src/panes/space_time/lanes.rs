@@ -45,7 +45,7 @@ impl Lanes {
         let fitting = (room / SPACING_LEAST).clamp(1, count);
         let spacing = (room / fitting).clamp(1, SPACING_MOST);
         let receiver = rows.receiver(view).and_then(|id| lanes.iter().position(|it| *it == id));
-        let pointed = receiver.unwrap_or(rows.lane.min(lanes.len().saturating_sub(1)));
+        let pointed = receiver.unwrap_or(rows.lane.index.min(lanes.len().saturating_sub(1)));
         let first = (pointed + 1).saturating_sub(usize::from(fitting));
         let seen = lanes.iter().skip(first).take(usize::from(fitting));
         let seen: Vec<_> =

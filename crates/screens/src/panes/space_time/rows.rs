@@ -102,35 +102,55 @@ pub struct SpaceTime {
     rows: VecDeque<EventRow>,
     /// How many rows were truncated.
     truncated: u64,
-    /// The first log entry without a row. Earlier entries were processed.
-    scanned: EntryId,
-    down: Down,
-    /// The displayed messages in flight, the oldest first, up to [`FLIGHTS_MAX`].
-    flights: Vec<MessageId>,
-    /// How many messages in flight match the filter.
-    pub in_flight: usize,
-    version: Option<u64>,
+    scan: Scan,
+    pub flights: Flights,
     /// The positions to restore after a rescan.
     anchors: Option<RowAnchors>,
     query: Query,
     hidden: BTreeSet<ReplicaId>,
     folds: bool,
-    /// The size of an event that the user chose.
-    zoom: Option<Zoom>,
-    /// The size of an event otherwise.
-    default_zoom: Zoom,
+    zoom: ZoomChoice,
     /// Whether to dim the events that are concurrent with the selected one.
     pub cone: bool,
     selected: DiagramItem,
-    /// The index of the selected message in `flights`.
-    flight_index: usize,
     top: u64,
     /// Whether the selection follows the latest event.
     pub follow: bool,
-    /// The index of the selected lane.
-    pub lane: usize,
+    pub lane: Lane,
+}
+
+/// How far the rows have followed the log.
+#[derive(Clone, Debug, Default)]
+struct Scan {
+    /// The first log entry without a row. Earlier entries were processed.
+    next: EntryId,
+    down: Down,
+    version: Option<u64>,
+}
+
+/// The messages in flight that match the filter.
+#[derive(Clone, Debug, Default)]
+pub struct Flights {
+    /// The displayed ones, the oldest first, up to [`FLIGHTS_MAX`].
+    shown: Vec<MessageId>,
+    pub total: usize,
+    /// The index of the selected one.
+    selected: usize,
+}
+
+/// The size of an event.
+#[derive(Clone, Debug)]
+struct ZoomChoice {
+    chosen: Option<Zoom>,
+    default: Zoom,
+}
+
+/// The selected lane.
+#[derive(Clone, Debug, Default)]
+pub struct Lane {
+    pub index: usize,
     /// The item that was selected when the user last selected a lane.
-    lane_chosen_at: Option<DiagramItem>,
+    chosen_at: Option<DiagramItem>,
 }
 
 impl Default for SpaceTime {
@@ -138,24 +158,18 @@ impl Default for SpaceTime {
         Self {
             rows: VecDeque::new(),
             truncated: 0,
-            scanned: 0,
-            down: Down::default(),
-            flights: Vec::new(),
-            in_flight: 0,
-            version: None,
+            scan: Scan::default(),
+            flights: Flights::default(),
             anchors: None,
             query: Query::default(),
             hidden: BTreeSet::new(),
             folds: false,
-            zoom: None,
-            default_zoom: Zoom::default(),
+            zoom: ZoomChoice { chosen: None, default: Zoom::default() },
             cone: false,
             selected: DiagramItem::Row(0),
-            flight_index: 0,
             top: 0,
             follow: true,
-            lane: 0,
-            lane_chosen_at: None,
+            lane: Lane::default(),
         }
     }
 }
@@ -174,7 +188,7 @@ impl SpaceTime {
 
     /// Returns the displayed messages in flight.
     pub(crate) fn flights(&self) -> &[MessageId] {
-        &self.flights
+        &self.flights.shown
     }
 
     /// Returns the selected item.
@@ -192,7 +206,7 @@ impl SpaceTime {
     pub(crate) fn restore(&mut self, selection: SavedSelection) {
         self.selected = selection.selected;
         self.follow = selection.follow;
-        self.version = None;
+        self.scan.version = None;
     }
 
     /// Returns the selected row.
@@ -229,7 +243,7 @@ impl SpaceTime {
         let last = self.rows.len().saturating_sub(1);
         let selected = match self.selected {
             DiagramItem::Row(number) => self.index(number).unwrap_or(0).min(last),
-            DiagramItem::Flight(_) => self.rows.len() + self.flight_index,
+            DiagramItem::Flight(_) => self.rows.len() + self.flights.selected,
         };
         ListState::new(selected, self.index(self.top).unwrap_or(0).min(last))
     }
@@ -237,10 +251,10 @@ impl SpaceTime {
     fn set_selected(&mut self, index: usize) {
         match index
             .checked_sub(self.rows.len())
-            .and_then(|flight_index| Some((flight_index, self.flights.get(flight_index)?)))
+            .and_then(|flight_index| Some((flight_index, self.flights.shown.get(flight_index)?)))
         {
             Some((flight_index, id)) => {
-                self.flight_index = flight_index;
+                self.flights.selected = flight_index;
                 self.selected = DiagramItem::Flight(*id);
             }
             None => {
@@ -253,7 +267,7 @@ impl SpaceTime {
     /// Moves the selection. An upward move stops following; a move down to the last event resumes
     /// it.
     pub(crate) fn move_by(&mut self, by: isize) {
-        let length = self.rows.len() + self.flights.len();
+        let length = self.rows.len() + self.flights.shown.len();
         let mut place = self.place();
         // A jump to the end follows the last event first, and reaches the messages in flight from
         // there.
@@ -276,7 +290,7 @@ impl SpaceTime {
 
     /// Selects a message in flight, until the cluster continues.
     pub(crate) fn select_flight(&mut self, id: MessageId) {
-        if let Some(flight_index) = self.flights.iter().position(|own| *own == id) {
+        if let Some(flight_index) = self.flights.shown.iter().position(|own| *own == id) {
             self.select(self.rows.len() + flight_index);
         }
     }
@@ -316,7 +330,7 @@ impl SpaceTime {
     /// Hides the selected lane, unless it is the only visible one.
     pub(crate) fn hide(&mut self, replicas: usize) {
         let lanes = self.lanes(replicas);
-        if let Some(replica) = lanes.get(self.lane.min(lanes.len().saturating_sub(1)))
+        if let Some(replica) = lanes.get(self.lane.index.min(lanes.len().saturating_sub(1)))
             && lanes.len() > 1
         {
             self.hidden.insert(*replica);
@@ -346,15 +360,15 @@ impl SpaceTime {
     /// Selects another lane.
     pub(crate) fn go_to_lane(&mut self, by: isize, replicas: usize) {
         let last = self.lanes(replicas).len().saturating_sub(1);
-        self.lane = self.lane.min(last).saturating_add_signed(by).min(last);
-        self.lane_chosen_at = Some(self.selected);
+        self.lane.index = self.lane.index.min(last).saturating_add_signed(by).min(last);
+        self.lane.chosen_at = Some(self.selected);
     }
 
     /// Returns the replica at which the selected item happens, unless the user has selected a lane since.
     /// A picture that follows running messages has none: it would jump from side to side.
     pub(super) fn receiver(&self, view: &View) -> Option<ReplicaId> {
         let is_moving = self.follow && !view.conditions.paused && !view.in_flight.is_empty();
-        if is_moving || self.lane_chosen_at == Some(self.selected) {
+        if is_moving || self.lane.chosen_at == Some(self.selected) {
             return None;
         }
         let receiver = self.flight(view).map(|flight| flight.envelope.to);
@@ -377,34 +391,34 @@ impl SpaceTime {
         let top = entry(self.top);
         self.rows.clear();
         self.truncated = 0;
-        self.scanned = 0;
-        self.down = Down::default();
-        self.version = None;
+        self.scan.next = 0;
+        self.scan.down = Down::default();
+        self.scan.version = None;
         self.anchors = Some(RowAnchors { selected, top });
     }
 
     /// Returns the size of an event.
     pub(crate) fn zoom(&self) -> Zoom {
-        self.zoom.unwrap_or(self.default_zoom)
+        self.zoom.chosen.unwrap_or(self.zoom.default)
     }
 
     /// Enlarges or reduces the events.
     pub(crate) fn zoom_by(&mut self, larger: bool) {
         let zoom = self.zoom();
-        self.zoom = Some(if larger { zoom.larger() } else { zoom.smaller() });
+        self.zoom.chosen = Some(if larger { zoom.larger() } else { zoom.smaller() });
     }
 
     /// Resets the events to the default size.
     pub(crate) fn reset_zoom(&mut self) {
-        self.zoom = None;
+        self.zoom.chosen = None;
     }
 
     /// Divides `height` lines below the heading. Returns how many lines show events, and how many
     /// show messages in flight. One line separates the two, and another one counts the messages
     /// that do not fit.
     pub(crate) fn division(&self, height: usize) -> (usize, usize) {
-        let flights = self.in_flight.min(height / FLIGHTS_SHARE).min(self.flights.len());
-        let more = usize::from(self.in_flight > flights);
+        let flights = self.flights.total.min(height / FLIGHTS_SHARE).min(self.flights.shown.len());
+        let more = usize::from(self.flights.total > flights);
         (height.saturating_sub(1 + flights + more), flights)
     }
 
@@ -418,13 +432,13 @@ impl SpaceTime {
 
     /// Updates the rows and the messages, and keeps the selection visible.
     pub(crate) fn sync(&mut self, view: &View, height: usize, default_zoom: Zoom) {
-        self.default_zoom = default_zoom;
+        self.zoom.default = default_zoom;
         // An earlier position may lack the only lanes that are not hidden.
         if view.ids().all(|id| self.hidden.contains(&id)) {
             self.show_all();
         }
-        if self.version != Some(view.version) {
-            self.version = Some(view.version);
+        if self.scan.version != Some(view.version) {
+            self.scan.version = Some(view.version);
             self.sync_flights(view);
             self.sync_rows(view);
         }
@@ -454,21 +468,26 @@ impl SpaceTime {
                         .query
                         .matches(&EventFields::of_flight(flight, view), || envelope.to_string()))
         };
-        self.flights.clear();
+        self.flights.shown.clear();
         let unfiltered = self.query.is_empty() && self.hidden.is_empty();
         let mut flights = view.in_flight.iter().filter(shown).map(|flight| flight.envelope.id);
-        self.flights.extend(flights.by_ref().take(FLIGHTS_MAX));
-        self.in_flight = if unfiltered {
+        self.flights.shown.extend(flights.by_ref().take(FLIGHTS_MAX));
+        self.flights.total = if unfiltered {
             view.in_flight.len()
         } else {
-            self.flights.len() + flights.take(FLIGHTS_MAX).count()
+            self.flights.shown.len() + flights.take(FLIGHTS_MAX).count()
         };
         if let DiagramItem::Flight(id) = self.selected {
-            match self.flights.iter().position(|own| *own == id) {
-                Some(flight_index) => self.flight_index = flight_index,
+            match self.flights.shown.iter().position(|own| *own == id) {
+                Some(flight_index) => self.flights.selected = flight_index,
                 // The next message takes its place. Without one, the selection returns to the last
                 // event.
-                None => match self.flights.get(self.flight_index).or(self.flights.last()) {
+                None => match self
+                    .flights
+                    .shown
+                    .get(self.flights.selected)
+                    .or(self.flights.shown.last())
+                {
                     Some(next) => self.selected = DiagramItem::Flight(*next),
                     None => self.release(),
                 },
@@ -483,15 +502,15 @@ impl SpaceTime {
             self.rows.pop_front();
             self.truncated += 1;
         }
-        if self.scanned == 0 {
-            self.down = Down::at_start(view);
+        if self.scan.next == 0 {
+            self.scan.down = Down::at_start(view);
         }
-        for id in self.scanned.max(truncated)..view.log.len() {
+        for id in self.scan.next.max(truncated)..view.log.len() {
             let Some(entry) = view.log.get(id) else { continue };
-            self.down.record(entry);
+            self.scan.down.record(entry);
             self.add_rows(view, entry);
         }
-        self.scanned = view.log.len();
+        self.scan.next = view.log.len();
         if let Some(RowAnchors { selected, top }) = self.anchors.take() {
             let number = |entry: EntryId, rows: &VecDeque<EventRow>| {
                 self.truncated + rows.partition_point(|row| row.entry < entry) as u64
@@ -517,7 +536,7 @@ impl SpaceTime {
                 entry: entry.id,
                 reply: None,
                 also: Vec::new(),
-                down: self.down,
+                down: self.scan.down,
             });
         }
         let replies = entry.step.effects.iter().enumerate();
@@ -526,7 +545,7 @@ impl SpaceTime {
             entry: entry.id,
             reply: Some(index),
             also: Vec::new(),
-            down: self.down,
+            down: self.scan.down,
         }));
     }
 
