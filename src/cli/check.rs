@@ -15,7 +15,7 @@ use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
 use epaxos_core::export::history;
 use epaxos_protocol::command::{Operation, Outcome, Value};
-use epaxos_screens::ids::Screen;
+use epaxos_screens::command::ids::Screen;
 
 /// Checks a file, and prints the result. Fails if the file shows a violation, or if that stays
 /// undecided.

@@ -26,13 +26,13 @@ use epaxos_core::script::service::ScriptRequest;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::RunKind;
+use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::app::{App, Mode};
-use epaxos_screens::context::MonitorSettings;
-use epaxos_screens::effect::UiEffect;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::model::context::MonitorSettings;
+use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::picture;
-use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::theme::Theme;
 use epaxos_server::live::cluster::{ClusterHandle, spawn};
 
 /// The monitor of a live cluster, without a terminal.

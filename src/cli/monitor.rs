@@ -36,7 +36,7 @@ use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::Hosting;
 use epaxos_screens::Monitor;
 use epaxos_screens::RunKind;
-use epaxos_screens::keys::{FileError, KeyBindings};
+use epaxos_screens::command::keys::{FileError, KeyBindings};
 use epaxos_screens::screens;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::security::credentials::AccessPolicy;

@@ -9,7 +9,7 @@ use rustix::io::retry_on_intr;
 
 use crate::files::streams::{self, Blocking};
 use epaxos_protocol::command::shown;
-use epaxos_screens::text;
+use epaxos_screens::cells::text;
 
 /// A failure to write to standard output.
 #[derive(Debug, thiserror::Error)]

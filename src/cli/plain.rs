@@ -28,7 +28,7 @@ use epaxos_screens::Prompt;
 use epaxos_screens::RunKind;
 use epaxos_screens::UiEffect;
 use epaxos_screens::Wins;
-use epaxos_screens::glyphs::{line_to_ascii, line_to_speech};
+use epaxos_screens::cells::glyphs::{line_to_ascii, line_to_speech};
 
 /// Who reads the lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

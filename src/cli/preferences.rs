@@ -10,7 +10,7 @@ use crate::cli::arguments::screen::{ScreenArguments, ThemeArgument};
 use crate::cli::error::UsageError;
 use crate::files::{FileKind, diagnosis, read_text};
 use crate::tui::state_folder::StateFolder;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::cells::theme::Theme;
 
 /// The content of `config.toml`. Its `Display` describes each setting.
 #[derive(Debug, Deserialize)]

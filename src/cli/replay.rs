@@ -21,7 +21,7 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
-use epaxos_screens::context::Severity;
+use epaxos_screens::model::context::Severity;
 
 /// Reads a recording and replays it. The argument, a file or standard input may be a token or a link.
 fn read(file: &Path) -> anyhow::Result<OpenedRun> {

@@ -10,7 +10,7 @@ use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_protocol::command::shown;
-use epaxos_screens::glyphs::line_to_ascii;
+use epaxos_screens::cells::glyphs::line_to_ascii;
 
 /// Prints the trace during the run, one event per line, as text or JSON.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::service::ScriptRequest;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 
 /// The monitor's ends of the channels of a cluster.
 pub struct ClusterLink {

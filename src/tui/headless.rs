@@ -16,11 +16,11 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::app::App;
-use epaxos_screens::context::MonitorSettings;
-use epaxos_screens::render::render;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::chrome::render;
+use epaxos_screens::model::context::MonitorSettings;
 use epaxos_screens::screens;
-use epaxos_screens::theme::Theme;
 
 /// The result of a headless monitor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -12,9 +12,9 @@ use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::registry::LookupSpan;
 use tui_logger::{TuiLoggerLevelOutput, TuiLoggerSmartWidget, TuiWidgetEvent, TuiWidgetState};
 
+use epaxos_screens::cells::theme::Theme;
 use epaxos_screens::pane_key::LogKey;
 use epaxos_screens::panes::log::{LogPane, ProgramLog};
-use epaxos_screens::theme::Theme;
 
 pub(super) use turning_points::log_turning_points;
 

@@ -58,12 +58,12 @@ use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::script::service::ScriptRequest;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
+use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::app::{App, Mode};
-use epaxos_screens::context::Severity;
-use epaxos_screens::effect::UiEffect;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::model::context::Severity;
+use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::picture;
-use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::theme::Theme;
 use futures::future::OptionFuture;
 
 pub use crate::tui::ending::Ending;

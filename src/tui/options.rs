@@ -8,10 +8,10 @@ use crate::tui::state_folder::StateFolder;
 use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::FailedTest;
 use epaxos_screens::RunKind;
-use epaxos_screens::keys::KeyBindings;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::command::keys::KeyBindings;
 use epaxos_screens::panes::log::LogPane;
 use epaxos_screens::screens;
-use epaxos_screens::theme::Theme;
 
 /// The options of the monitor.
 pub struct MonitorOptions {

@@ -22,8 +22,8 @@ use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_screens::Monitor;
 use epaxos_screens::Prompt;
 use epaxos_screens::Wins;
-use epaxos_screens::context::LessonProgress;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::model::context::LessonProgress;
 use epaxos_server::storage::private;
 
 /// The state folder.

@@ -23,7 +23,7 @@ use rustix::termios::{QueueSelector, tcflush};
 use crate::files::streams::{self, Blocking};
 use crate::tui::canvas::Canvas;
 use epaxos_screens::app::App;
-use epaxos_screens::render::render;
+use epaxos_screens::chrome::render;
 
 /// The terminal under control of the monitor. Dropping it restores the terminal.
 #[derive(Debug)]

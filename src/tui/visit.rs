@@ -12,7 +12,7 @@ use epaxos_core::observe::count::counted;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::Prompt;
-use epaxos_screens::keys::Keyboard;
+use epaxos_screens::command::keys::Keyboard;
 use epaxos_screens::{MonitorSettings, Theme, Wins};
 
 /// One use of the monitor.

@@ -16,10 +16,10 @@ use epaxos_core::observe::count::counted;
 use epaxos_screens::Task;
 use epaxos_screens::TaskResult;
 use epaxos_screens::Ticket;
+use epaxos_screens::cells::theme::Theme;
 use epaxos_screens::exporting::Export;
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
-use epaxos_screens::theme::Theme;
 
 /// The result of a worker.
 #[derive(Debug)]

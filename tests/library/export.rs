@@ -130,5 +130,5 @@ fn the_name_of_a_client_reorders_no_export_and_no_screen() {
     for text in Format::ALL.map(|format| export(format, view)) {
         assert!(!text.contains('\u{202e}') && !text.contains("u{94d}"), "{text}");
     }
-    assert_eq!(epaxos_screens::text::cut("a\u{202e}b", 9), "ab");
+    assert_eq!(epaxos_screens::cells::text::cut("a\u{202e}b", 9), "ab");
 }

@@ -1,5 +1,5 @@
 //! The monitor with a screen. This module is pure: it uses no terminal, clock or channel, and returns all actions
-//! outside the screen as [`UiEffect`](crate::effect::UiEffect)s.
+//! outside the screen as [`UiEffect`](crate::model::effect::UiEffect)s.
 //!
 //! The [`Monitor`] has the runs, and [`Screens`] the panes. [`App::update`] gives a key or a click to the open window
 //! first, then to the text field, and then to the panes.
@@ -8,28 +8,29 @@ pub(crate) mod clicks;
 pub(crate) mod guard;
 mod lines;
 pub(crate) mod performing;
+pub mod screen_event;
 pub(crate) mod typing;
 mod waking;
 
 use crate::app::guard::Guard;
-use crate::context::RunKind;
-use crate::context::actions::following::sync_answer;
-use crate::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
-use crate::context::run_kind::Role;
-use crate::context::{Context, MonitorSettings, Navigation};
-use crate::ids::PaneId;
-use crate::keys::KeyContext;
-use crate::monitor::Monitor;
-use crate::overlay::Overlay;
-use crate::overlay::output::CommandOutput;
+use crate::command::action::Action;
+use crate::command::action::PlayerAction;
+use crate::command::ids::PaneId;
+use crate::command::keys::KeyContext;
+use crate::command::line::Line;
+use crate::command::tab::KnownNames;
+use crate::model::actions::following::sync_answer;
+use crate::model::context::RunKind;
+use crate::model::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
+use crate::model::context::run_kind::Role;
+use crate::model::context::{Context, MonitorSettings, Navigation};
+use crate::model::monitor::Monitor;
 use crate::panes::log::LogPane;
-use crate::prompt::Prompt;
 use crate::screens::Screens;
 use crate::screens::layout::Layout;
-use crate::shell::action::Action;
-use crate::shell::action::PlayerAction;
-use crate::shell::line::Line;
-use crate::shell::tab::KnownNames;
+use crate::widgets::overlay::Overlay;
+use crate::widgets::overlay::output::CommandOutput;
+use crate::widgets::prompt::Prompt;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -182,7 +183,7 @@ impl App {
         result
     }
 
-    /// Shows the empty cluster that [`UiEffect::Reset`](crate::effect::UiEffect::Reset) has requested. `remarks` say
+    /// Shows the empty cluster that [`UiEffect::Reset`](crate::model::effect::UiEffect::Reset) has requested. `remarks` say
     /// what has become of the previous run.
     pub fn open_cluster(&mut self, config: ClusterConfig, remarks: Vec<String>) {
         self.follow_run();
@@ -310,7 +311,7 @@ impl App {
         self.mode != Mode::Prompt || self.pointer.has_pointed
     }
 
-    /// Whether the monitor needs [`Frame`](crate::screen_event::ScreenEvent::Frame) events, because time
+    /// Whether the monitor needs [`Frame`](crate::app::screen_event::ScreenEvent::Frame) events, because time
     /// alone changes it.
     pub fn is_moving(&self) -> bool {
         let holds_letter = self.guard.word.is_some_and(|word| word.held.is_some());

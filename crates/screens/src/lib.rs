@@ -37,68 +37,40 @@
 
 #![warn(unreachable_pub)]
 
-// What the user can say: a `command` has `keys`, and `shell` has every line of the prompt, with its arguments, help and
-// completion. An `offer` is a hint that a key or a click can follow.
-pub mod keys;
-pub mod offer;
-mod shell;
-
-// What enters and leaves: `input`, a `screen_event`, an `effect`, and the `wins` that a front end stores.
-pub mod effect;
+// What the user can say: each `command` has a row in a table, and may have keys. `input` has the keys themselves.
+pub mod command;
 pub mod input;
-pub mod screen_event;
-mod wins;
 
-// The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
-pub mod area;
-pub mod draw;
-pub mod glyphs;
-mod graph;
-mod list;
-pub mod text;
-pub mod theme;
+// The `model` has the runs, and performs actions on them. For a screen reader or a pipe, `plain` prints it.
+pub mod model;
+mod plain;
 
-// What all panes share: `context` has the displayed cluster, the run with its branches, the open proposals and the
-// selection.
-pub mod context;
-
-// Each module of `panes` is a `pane` with its state, its keys and its picture. No pane knows another. The cost of a
-// list depends on its visible rows, not on its length.
-mod pane;
+// The picture: `panes` consist of `widgets` and `cells`, and `screens` arranges them. The `chrome` surrounds them.
+pub mod cells;
+pub mod chrome;
 pub mod panes;
+pub mod picture;
+pub mod screens;
+pub mod widgets;
 
-// Around the panes: the `prompt`, and the windows of `overlay`.
-pub mod overlay;
-mod prompt;
-
-// The whole: `screens` arranges the panes by their `ids`, `app` has all state and executes lines, `events` passes input
-// on, and `render` draws, also into a `picture`.
+// The `app` is the model with its screen, and `events` passes input on to it.
 pub mod app;
 mod events;
-pub mod ids;
-pub mod monitor;
-pub mod picture;
-pub mod render;
-pub mod screens;
-
-// For a web page, the `outline` has all that surrounds the panes, as `prose`. For a screen reader or a pipe, `plain`
-// has the monitor as lines of text.
-pub mod outline;
-mod plain;
-pub mod prose;
 
 pub use self::app::App;
-pub use self::context::failed_test::FailedTest;
-pub use self::context::task::{Task, TaskResult, Ticket};
-pub use self::context::{Context, Hosting, MonitorSettings, RunKind};
-pub use self::effect::UiEffect;
-pub use self::monitor::Monitor;
+pub use self::app::screen_event::ScreenEvent;
+pub use self::cells::theme::Theme;
+pub use self::chrome::render;
+pub use self::command::front_end::FrontEnd;
+pub use self::command::row::Row;
+pub use self::command::{action, pane_key};
+pub use self::command::{completion, exporting, glossary, saving};
+pub use self::model::context::failed_test::FailedTest;
+pub use self::model::context::task::{Task, TaskResult, Ticket};
+pub use self::model::context::{Context, Hosting, MonitorSettings, RunKind};
+pub use self::model::effect::UiEffect;
+pub use self::model::monitor::Monitor;
+pub use self::model::wins::Wins;
 pub use self::plain::PlainMonitor;
-pub use self::prompt::Prompt;
-pub use self::render::render;
-pub use self::screen_event::ScreenEvent;
 pub use self::screens::key_bindings;
-pub use self::shell::{action, pane_key};
-pub use self::shell::{completion, exporting, front_end::FrontEnd, glossary, row::Row, saving};
-pub use self::theme::Theme;
-pub use self::wins::Wins;
+pub use self::widgets::prompt::Prompt;

@@ -10,8 +10,8 @@ use ratatui::style::{Color, Modifier, Style};
 use unicode_width::UnicodeWidthStr;
 
 use crate::app::App;
-use crate::render::to_buffer;
-use crate::theme::{Theme, fixed_color};
+use crate::cells::theme::{Theme, fixed_color};
+use crate::chrome::to_buffer;
 use epaxos_core::export::html::escape;
 
 /// Draws the screen into a buffer.

@@ -38,10 +38,10 @@ use crate::screen::Screen;
 use crate::visit::Visit;
 use crate::words::Words;
 use epaxos_core::challenge::Challenge;
-use epaxos_screens::context::Severity;
+use epaxos_screens::chrome::outline::Region;
+use epaxos_screens::command::keys::Keyboard;
 use epaxos_screens::input::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
-use epaxos_screens::keys::Keyboard;
-use epaxos_screens::outline::Region;
+use epaxos_screens::model::context::Severity;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings, picture};
 
 /// The monitor, as the scripts call it.

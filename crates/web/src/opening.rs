@@ -10,7 +10,7 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_protocol::command::shown;
 use epaxos_screens::Monitor;
 use epaxos_screens::action::Action;
-use epaxos_screens::context::Severity;
+use epaxos_screens::model::context::Severity;
 
 /// Plays the demo on the stage. If the cluster is empty, it plays there, and the visitor can take it over.
 pub(crate) fn start_demo(visit: &mut Visit) {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use crate::visit::Visit;
 use crate::{host, storage};
-use epaxos_screens::context::{LessonProgress, Severity};
+use epaxos_screens::model::context::{LessonProgress, Severity};
 
 type ByTitle = BTreeMap<String, LessonProgress>;
 

@@ -5,7 +5,8 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier, Style};
 use serde_json::{Value, json};
 
-use epaxos_screens::{App, Theme, picture, text};
+use epaxos_screens::cells::text;
+use epaxos_screens::{App, Theme, picture};
 
 /// The cells that the document shows.
 #[derive(Default)]

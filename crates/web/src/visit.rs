@@ -11,8 +11,8 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_screens::Monitor;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::context::Severity;
-use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::command::ids::{PaneId, Screen};
+use epaxos_screens::model::context::Severity;
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, UiEffect};
 
 /// The size of a cluster, unless a link names another.

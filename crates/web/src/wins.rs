@@ -3,7 +3,7 @@
 use crate::{host, storage};
 use epaxos_screens::Monitor;
 use epaxos_screens::Wins;
-use epaxos_screens::context::Severity;
+use epaxos_screens::model::context::Severity;
 
 #[derive(Default)]
 pub(crate) struct StoredWins {

@@ -3,9 +3,9 @@
 use serde_json::{Map, Value, json};
 
 use crate::screen;
-use epaxos_screens::offer::Offer;
-use epaxos_screens::outline::{Field, Outline, Region};
-use epaxos_screens::prose::{Block, ControlState, Piece};
+use epaxos_screens::chrome::outline::{Field, Outline, Region};
+use epaxos_screens::command::offer::Offer;
+use epaxos_screens::widgets::prose::{Block, ControlState, Piece};
 use epaxos_screens::{App, Theme, picture};
 
 /// All that the document shows, except the cells.

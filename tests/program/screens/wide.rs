@@ -3,8 +3,8 @@
 
 use std::cell::Cell;
 
-use epaxos_screens::render::render;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::chrome::render;
 use epaxos_tui::tui::canvas::{Canvas, has_certain_width};
 use epaxos_tui::tui::log_pane;
 use ratatui::backend::CrosstermBackend;

@@ -3,16 +3,16 @@
 use ratatui::layout::Position;
 
 use crate::app::{App, Mode};
-use crate::context::Severity;
-use crate::context::actions::consent;
-use crate::context::actions::consent::give_consent;
-use crate::offer::{Offer, OfferAction};
-use crate::overlay::Overlay;
-use crate::shell::action::Action;
-use crate::shell::action::ScreenAction;
-use crate::shell::line::Line;
-use crate::shell::pane_key::EditKey;
-use crate::shell::row::Row;
+use crate::command::action::Action;
+use crate::command::action::ScreenAction;
+use crate::command::line::Line;
+use crate::command::offer::{Offer, OfferAction};
+use crate::command::pane_key::EditKey;
+use crate::command::row::Row;
+use crate::model::actions::consent;
+use crate::model::actions::consent::give_consent;
+use crate::model::context::Severity;
+use crate::widgets::overlay::Overlay;
 
 /// Performs an offer. On a cluster in other processes, one that writes or breaks something needs a
 /// second click.

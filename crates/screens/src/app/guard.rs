@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use crate::app::typing::Typing;
 use crate::app::typing::word::Word;
-use crate::context::actions::viewpoint::Viewpoint;
-use crate::context::{Context, LessonProgress};
-use crate::offer::Offer;
-use crate::overlay::Overlay;
+use crate::command::action::Action;
+use crate::command::line::Line;
+use crate::command::offer::Offer;
+use crate::model::actions::viewpoint::Viewpoint;
+use crate::model::context::{Context, LessonProgress};
 use crate::screens::SavedScreens;
-use crate::shell::action::Action;
-use crate::shell::line::Line;
+use crate::widgets::overlay::Overlay;
 use epaxos_core::script::command::ScriptCommand;
 
 /// Protects the cluster from text that is typed into the panes.

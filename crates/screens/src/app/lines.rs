@@ -3,12 +3,12 @@
 use std::mem;
 
 use crate::app::{App, Mode};
-use crate::context::actions::lesson_step::finish_film;
-use crate::overlay::Overlay;
-use crate::shell::action::Action;
-use crate::shell::action::CourseAction;
-use crate::shell::action::PastAction;
-use crate::shell::line::Line;
+use crate::command::action::Action;
+use crate::command::action::CourseAction;
+use crate::command::action::PastAction;
+use crate::command::line::Line;
+use crate::model::actions::lesson_step::finish_film;
+use crate::widgets::overlay::Overlay;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 
 impl App {

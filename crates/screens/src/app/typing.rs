@@ -5,8 +5,8 @@
 
 pub(crate) mod word;
 
-use crate::shell::action::Action;
-use crate::shell::pane_key::PaneKey;
+use crate::command::action::Action;
+use crate::command::pane_key::PaneKey;
 use std::time::Duration;
 
 /// The damage that a key does if it was not meant as one.

@@ -1,7 +1,7 @@
 //! Tells a front end when the app needs the time next, and what that time means.
 
 use crate::app::App;
-use crate::screen_event::ScreenEvent;
+use crate::app::screen_event::ScreenEvent;
 use std::time::Duration;
 
 impl App {

@@ -5,22 +5,22 @@ use ratatui::layout::Position;
 use crate::app::clicks::accept;
 use crate::app::clicks::echo_submitted;
 use crate::app::clicks::point_at_panes;
+use crate::app::screen_event::ScreenEvent;
 use crate::app::{App, Mode};
-use crate::context::actions::timeline::go_to_and_report;
-use crate::context::{Navigation, Severity};
-use crate::ids::PaneId;
+use crate::chrome::{offer_at, player, timeline};
+use crate::command::action::Action;
+use crate::command::action::PastAction;
+use crate::command::action::PlayerAction;
+use crate::command::ids::PaneId;
+use crate::command::offer::{Offer, Thing};
+use crate::command::pane_key::EditKey;
+use crate::command::pane_key::Movement;
+use crate::command::pane_key::PaneKey;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
-use crate::offer::{Offer, Thing};
-use crate::overlay::WindowClick;
+use crate::model::actions::timeline::go_to_and_report;
+use crate::model::context::{Navigation, Severity};
 use crate::panes::charts;
-use crate::render::{offer_at, player, timeline};
-use crate::screen_event::ScreenEvent;
-use crate::shell::action::Action;
-use crate::shell::action::PastAction;
-use crate::shell::action::PlayerAction;
-use crate::shell::pane_key::EditKey;
-use crate::shell::pane_key::Movement;
-use crate::shell::pane_key::PaneKey;
+use crate::widgets::overlay::WindowClick;
 
 /// Returns the offer under the pointer, if the event is a click.
 pub(super) fn clicked_offer(app: &App, event: &ScreenEvent) -> Option<Offer> {

@@ -1,24 +1,24 @@
 //! The input of a web page, which has the controls and the text field of an
-//! [`Outline`](crate::outline::Outline). A [`Frame`](ScreenEvent::Frame) event must follow each call that
+//! [`Outline`](crate::chrome::outline::Outline). A [`Frame`](ScreenEvent::Frame) event must follow each call that
 //! changes the app, and returns its effects.
 
 use crate::app::clicks::accept;
+use crate::app::screen_event::ScreenEvent;
 use crate::app::{App, Mode};
-use crate::context::Navigation;
+use crate::chrome::outline::Region;
+use crate::command::action::Action;
+use crate::command::action::ScreenAction;
+use crate::command::ids::{PaneId, Screen};
+use crate::command::offer::Offer;
+use crate::command::pane_key::EditKey;
+use crate::command::pane_key::Movement;
+use crate::command::pane_key::PaneKey;
 use crate::events::process;
 use crate::events::steer_demo;
-use crate::ids::{PaneId, Screen};
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
-use crate::offer::Offer;
-use crate::outline::Region;
-use crate::overlay::Overlay;
-use crate::prompt::Prompt;
-use crate::screen_event::ScreenEvent;
-use crate::shell::action::Action;
-use crate::shell::action::ScreenAction;
-use crate::shell::pane_key::EditKey;
-use crate::shell::pane_key::Movement;
-use crate::shell::pane_key::PaneKey;
+use crate::model::context::Navigation;
+use crate::widgets::overlay::Overlay;
+use crate::widgets::prompt::Prompt;
 
 impl App {
     /// Performs an offer of a region. The demo goes on if the offer belongs to the player, or to a window.

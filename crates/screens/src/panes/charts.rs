@@ -13,15 +13,15 @@ use ratatui::layout::{Margin, Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 
-use crate::area::{SizeClass, split, take_top};
-use crate::context::{Context, Ticked};
-use crate::draw::{draw_lines, offers};
-use crate::offer::Offer;
-use crate::pane::{Pane, Placement};
+use crate::cells::area::{SizeClass, split, take_top};
+use crate::command::action::ScreenAction;
+use crate::command::offer::Offer;
+use crate::model::context::{Context, Ticked};
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::work::Rows;
-use crate::shell::action::ScreenAction;
+use crate::panes::pane::{Pane, Placement};
+use crate::widgets::draw::{draw_lines, offers};
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

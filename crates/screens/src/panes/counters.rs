@@ -6,14 +6,16 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::context::{Context, Ticked};
-use crate::draw::counts::{self, Counts};
-use crate::draw::phases::kind_style;
-use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
-use crate::glyphs;
-use crate::pane::{Pane, Placement};
+use crate::cells::glyphs;
+use crate::cells::text;
+use crate::cells::text::{cell, number};
+use crate::model::context::{Context, Ticked};
 use crate::panes::counters::summary::SummaryRow;
-use crate::text::{self, cell, number};
+use crate::panes::pane::{Pane, Placement};
+use crate::widgets::draw::counts;
+use crate::widgets::draw::counts::Counts;
+use crate::widgets::draw::phases::kind_style;
+use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
 use epaxos_core::observe::counters::Counters;
 use epaxos_protocol::message::MessageKind;
 

@@ -6,22 +6,22 @@ mod page;
 use ratatui::Frame;
 use ratatui::layout::Position;
 
-use crate::context::actions::lessons::go_on;
-use crate::context::challenge::ActiveChallenge;
-use crate::context::course::active::ActiveLesson;
-use crate::context::{Context, Navigation};
-use crate::draw::{COPIED_COLUMNS, plain};
-use crate::keys::KeyContext;
-use crate::keys::press::char;
-use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
-use crate::list::ListState;
-use crate::pane::{Handled, Pane, Placement};
+use crate::command::action::Action;
+use crate::command::action::CourseAction;
+use crate::command::keys::KeyContext;
+use crate::command::keys::press::char;
+use crate::command::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
+use crate::command::pane_key::Movement;
+use crate::command::pane_key::PaneKey;
+use crate::model::actions::lessons::go_on;
+use crate::model::context::challenge::ActiveChallenge;
+use crate::model::context::course::active::ActiveLesson;
+use crate::model::context::{Context, Navigation};
 use crate::panes::lesson::challenge_page::ChallengePage;
-use crate::prose::Block;
-use crate::shell::action::Action;
-use crate::shell::action::CourseAction;
-use crate::shell::pane_key::Movement;
-use crate::shell::pane_key::PaneKey;
+use crate::panes::pane::{Handled, Pane, Placement};
+use crate::widgets::draw::{COPIED_COLUMNS, plain};
+use crate::widgets::list::ListState;
+use crate::widgets::prose::Block;
 use epaxos_core::lesson::side_pane::SidePane;
 
 /// The keys of the pane.

@@ -6,20 +6,20 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use crate::area::take_bottom;
-use crate::context::following::Following;
-use crate::context::{Context, Navigation, Ticked};
-use crate::draw::{framed, framed_view, offers};
-use crate::keys::KeyContext;
-use crate::keys::press::char;
-use crate::keys::table::{DOWN, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TableRow, UP, bind};
-use crate::offer::Offer;
-use crate::pane::{Handled, Pane, Placement};
-use crate::shell::action::Action;
-use crate::shell::pane_key::LogKey;
-use crate::shell::pane_key::Movement;
-use crate::shell::pane_key::PaneKey;
-use crate::theme::Theme;
+use crate::cells::area::take_bottom;
+use crate::cells::theme::Theme;
+use crate::command::action::Action;
+use crate::command::keys::KeyContext;
+use crate::command::keys::press::char;
+use crate::command::keys::table::{DOWN, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TableRow, UP, bind};
+use crate::command::offer::Offer;
+use crate::command::pane_key::LogKey;
+use crate::command::pane_key::Movement;
+use crate::command::pane_key::PaneKey;
+use crate::model::context::following::Following;
+use crate::model::context::{Context, Navigation, Ticked};
+use crate::panes::pane::{Handled, Pane, Placement};
+use crate::widgets::draw::{framed, framed_view, offers};
 
 const CONTEXT: KeyContext = KeyContext::Pane("log");
 

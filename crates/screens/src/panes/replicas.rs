@@ -4,22 +4,22 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::area::take_top;
-use crate::context::actions::typed::open_prompt_at;
-use crate::context::selection::FocusedItem;
-use crate::context::{Context, Navigation, Ticked};
-use crate::draw::members;
-use crate::draw::phases::counts;
-use crate::draw::{draw_lines, framed, row_of};
-use crate::glyphs;
-use crate::keys::KeyContext;
-use crate::keys::table::{ENTER, TableRow, bind};
-use crate::list::ListState;
-use crate::offer::Thing;
-use crate::pane::{Handled, Pane, Placement};
-use crate::shell::action::Action;
-use crate::shell::pane_key::PaneKey;
-use crate::text::{brief, cell, left, listed, number, whole};
+use crate::cells::area::take_top;
+use crate::cells::glyphs;
+use crate::cells::text::{brief, cell, left, listed, number, whole};
+use crate::command::action::Action;
+use crate::command::keys::KeyContext;
+use crate::command::keys::table::{ENTER, TableRow, bind};
+use crate::command::offer::Thing;
+use crate::command::pane_key::PaneKey;
+use crate::model::actions::typed::open_prompt_at;
+use crate::model::context::selection::FocusedItem;
+use crate::model::context::{Context, Navigation, Ticked};
+use crate::panes::pane::{Handled, Pane, Placement};
+use crate::widgets::draw::members;
+use crate::widgets::draw::phases::counts;
+use crate::widgets::draw::{draw_lines, framed, row_of};
+use crate::widgets::list::ListState;
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::observe::view::ReplicaView;
 use epaxos_protocol::id::ReplicaId;
@@ -173,7 +173,8 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
     let here = if changed { theme.changed(here) } else { here };
     let name = if changed { format!("{id}*") } else { id.to_string() };
     let port = endpoint(cx, id).and_then(|endpoint| endpoint.rsplit(':').next()).unwrap_or("-");
-    let site = cx.view().conditions.topology.as_ref().map(|it| crate::text::cut(it.site(id), 5));
+    let site =
+        cx.view().conditions.topology.as_ref().map(|it| crate::cells::text::cut(it.site(id), 5));
     let place = site.as_deref().unwrap_or(port);
     let mut spans = vec![
         cell(mark, 2, theme.accent()),

@@ -6,12 +6,12 @@ use std::time::Duration;
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
-use crate::area::take_bottom;
-use crate::context::lesson_step::Quiz;
-use crate::context::{Context, faults};
-use crate::draw::{draw_lines, framed, plain};
-use crate::pane::{Pane, Placement};
-use crate::text;
+use crate::cells::area::take_bottom;
+use crate::cells::text;
+use crate::model::context::lesson_step::Quiz;
+use crate::model::context::{Context, faults};
+use crate::panes::pane::{Pane, Placement};
+use crate::widgets::draw::{draw_lines, framed, plain};
 use epaxos_core::observe::topology::{ClosedForm, Topology};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::topology;

@@ -11,10 +11,10 @@ use std::time::Duration;
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
-use crate::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
-use crate::pane::{Pane, Placement};
-use crate::text;
+use crate::cells::text;
+use crate::model::context::Context;
+use crate::panes::pane::{Pane, Placement};
+use crate::widgets::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::log::Entry;
 use epaxos_protocol::event::Event;

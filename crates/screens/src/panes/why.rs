@@ -2,12 +2,12 @@
 
 use ratatui::Frame;
 
-use crate::context::Context;
-use crate::context::actions::questions::move_in_answer;
-use crate::draw::{answer, draw_lines, framed, offers};
-use crate::keys::KeyContext;
-use crate::pane::{Handled, Pane, Placement};
-use crate::shell::pane_key::PaneKey;
+use crate::command::keys::KeyContext;
+use crate::command::pane_key::PaneKey;
+use crate::model::actions::questions::move_in_answer;
+use crate::model::context::Context;
+use crate::panes::pane::{Handled, Pane, Placement};
+use crate::widgets::draw::{answer, draw_lines, framed, offers};
 
 /// The pane. It has no own state, because the window with the answer shows the same question.
 #[derive(Clone, Copy, Debug, Default)]

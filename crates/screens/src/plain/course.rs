@@ -1,16 +1,16 @@
 //! Lessons and challenges as lines of text.
 
-use crate::context::Context;
-use crate::context::MonitorSettings;
-use crate::context::actions::lessons::go_on;
-use crate::context::actions::syncing::sync_derived;
-use crate::context::challenge::fewest_moves;
-use crate::context::challenge::{ActiveChallenge, verdict};
-use crate::context::course::active::ActiveLesson;
-use crate::context::course::list::Lessons;
-use crate::context::course::list::ListRow;
-use crate::draw::markup::plain;
+use crate::model::actions::lessons::go_on;
+use crate::model::actions::syncing::sync_derived;
+use crate::model::context::Context;
+use crate::model::context::MonitorSettings;
+use crate::model::context::challenge::fewest_moves;
+use crate::model::context::challenge::{ActiveChallenge, verdict};
+use crate::model::context::course::active::ActiveLesson;
+use crate::model::context::course::list::Lessons;
+use crate::model::context::course::list::ListRow;
 use crate::plain::views::left_out;
+use crate::widgets::draw::markup::plain;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::explain::sentence;
 use epaxos_core::observe::view::View;

@@ -3,8 +3,8 @@
 use std::mem;
 use std::time::Duration;
 
-use crate::context::observed::Observed;
-use crate::context::reach;
+use crate::model::context::observed::Observed;
+use crate::model::context::reach;
 use epaxos_core::control::proposals::{Proposal, Stage};
 use epaxos_core::explain::waits_for;
 use epaxos_core::observe::count::counted;

@@ -1,13 +1,13 @@
 //! The four views as text: the logs, the dependency graph, the trace and the metrics.
 
-use crate::context::Context;
-use crate::graph::order::InstanceOrder;
-use crate::graph::relation::named;
-use crate::ids::{PaneId, Screen};
+use crate::cells::graph::order::InstanceOrder;
+use crate::cells::graph::relation::named;
+use crate::command::action::Action;
+use crate::command::action::ScreenAction;
+use crate::command::ids::{PaneId, Screen};
+use crate::model::context::Context;
 use crate::panes::logs::column::Column;
 use crate::panes::metrics;
-use crate::shell::action::Action;
-use crate::shell::action::ScreenAction;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::{ReplicaView, View};
 use epaxos_protocol::instance::Phase;

@@ -2,8 +2,8 @@
 
 use std::any::Any;
 
-use crate::ids::{PaneId, with_panes};
-use crate::pane::Pane;
+use crate::command::ids::{PaneId, with_panes};
+use crate::panes::pane::Pane;
 
 /// The panes, in the order of [`PaneId::ALL`].
 #[derive(Clone)]

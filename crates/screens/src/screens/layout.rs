@@ -9,12 +9,12 @@ mod stage;
 
 use ratatui::layout::{Position, Rect};
 
-use crate::area::{SizeClass, split, take_bottom, take_top};
-use crate::pane::{Placement, ShownElsewhere};
+use crate::cells::area::{SizeClass, split, take_bottom, take_top};
+use crate::panes::pane::{Placement, ShownElsewhere};
 use crate::screens::layout::lesson::lesson_panes;
 use crate::screens::layout::request::Panes;
 
-use crate::ids::{PaneId, Screen};
+use crate::command::ids::{PaneId, Screen};
 pub(super) use crate::screens::layout::request::{LayoutRequest, LessonNeeds};
 
 /// The areas of the screen. A part that is not visible has an empty area.

@@ -4,12 +4,12 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Clear;
 
-use crate::area::{split, take_bottom};
-use crate::context::Context;
-use crate::draw::offers;
-use crate::ids::{PaneId, Screen};
+use crate::cells::area::{split, take_bottom};
+use crate::command::action::ScreenAction;
+use crate::command::ids::{PaneId, Screen};
+use crate::model::context::Context;
 use crate::screens::Screens;
-use crate::shell::action::ScreenAction;
+use crate::widgets::draw::offers;
 
 impl Screens {
     /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does. If none has it

@@ -2,8 +2,8 @@
 
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::timeline::link::Link;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::outline::Outline;
+use epaxos_screens::chrome::outline::Outline;
+use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, UiEffect, key_bindings, picture};
 
 use super::user::User;

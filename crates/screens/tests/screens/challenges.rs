@@ -5,11 +5,11 @@ use epaxos_screens::MonitorSettings;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::Mode;
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::ids::{PaneId, Screen};
-use epaxos_screens::render::offers;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::chrome::offers;
+use epaxos_screens::command::ids::{PaneId, Screen};
+use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::theme::Theme;
 use fastrand::Rng;
 
 use crate::size::sample;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use epaxos_screens::theme::Theme;
+use epaxos_screens::cells::theme::Theme;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;

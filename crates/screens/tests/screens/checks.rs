@@ -11,11 +11,11 @@ use epaxos_core::observe::cluster_event::{
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::time::Time;
-use epaxos_screens::context::checks::PropertyStatus;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::ids::Screen;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::command::ids::Screen;
+use epaxos_screens::model::context::checks::PropertyStatus;
 use epaxos_screens::panes::checks::ChecksPane;
-use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::mutations;
 use crate::scripted_cluster::ScriptedCluster;

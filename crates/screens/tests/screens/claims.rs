@@ -10,7 +10,7 @@ use epaxos_core::script::command::ScriptCommand;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Message;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::preview::{announced, last_input};
 use crate::random_run::RandomRun;

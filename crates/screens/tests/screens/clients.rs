@@ -1,6 +1,6 @@
 //! The list of clients.
 
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::SIZES;
 use crate::scripted_cluster::ScriptedCluster;

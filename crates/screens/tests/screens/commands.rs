@@ -4,19 +4,19 @@ use epaxos_core::export::Format;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::Mode;
-use epaxos_screens::effect::UiEffect;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::command::ids::Screen;
+use epaxos_screens::command::keys::KeyContext;
 use epaxos_screens::exporting::{Export, ExportFormat};
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::keys::KeyContext;
-use epaxos_screens::overlay::Overlay;
+use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::panes::messages::MessagesPane;
 use epaxos_screens::panes::trace::TracePane;
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
-use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::widgets::overlay::Overlay;
 
 use proptest::prelude::*;
 

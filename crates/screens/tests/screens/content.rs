@@ -3,12 +3,12 @@
 use epaxos_screens::action::Action;
 use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::App;
-use epaxos_screens::area::inner;
-use epaxos_screens::area::window;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::keys::KeyContext;
-use epaxos_screens::overlay::Overlay;
-use epaxos_screens::overlay::palette::MARK;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::cells::area::window;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::command::keys::KeyContext;
+use epaxos_screens::widgets::overlay::Overlay;
+use epaxos_screens::widgets::overlay::palette::MARK;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

@@ -1,6 +1,6 @@
 //! All text has a contrast of at least 4.5 to 1, as WCAG 2 defines it, in every theme.
 
-use epaxos_screens::theme::{Theme, fixed_color};
+use epaxos_screens::cells::theme::{Theme, fixed_color};
 use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 

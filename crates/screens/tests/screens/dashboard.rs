@@ -12,8 +12,8 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::RunKind;
-use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::theme::Theme;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;

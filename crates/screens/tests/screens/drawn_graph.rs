@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use epaxos_protocol::id::InstanceId;
-use epaxos_screens::area::inner;
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::command::ids::PaneId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;

@@ -3,8 +3,8 @@
 use epaxos_core::control::request::Report;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::LARGE;
 use crate::user::{User, key};

@@ -1,6 +1,6 @@
 //! The name of a view, or a click on its title, enlarges it.
 
-use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::command::ids::{PaneId, Screen};
 
 use crate::SIZES;
 use crate::viewer::Viewer;

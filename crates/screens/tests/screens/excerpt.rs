@@ -9,8 +9,8 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::Screen;
 
 use crate::LARGE;
 use crate::user::User;

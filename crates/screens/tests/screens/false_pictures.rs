@@ -7,8 +7,8 @@ use epaxos_core::observe::network::HeldBy;
 use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
-use epaxos_screens::area::inner;
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::LARGE;
 use crate::claims::advance;

@@ -7,11 +7,11 @@ use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 use epaxos_screens::app::Mode;
-use epaxos_screens::ids::Screen;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::Screen;
 use epaxos_screens::panes::faults::FaultsPane;
-use epaxos_screens::screen_event::ScreenEvent;
 
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;

@@ -4,8 +4,8 @@ use epaxos_core::timeline::search::SearchOutcome;
 use epaxos_protocol::message::MessageKind;
 use epaxos_screens::Task;
 use epaxos_screens::TaskResult;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::Screen;
 
 use crate::checks::before_lost_choice;
 use crate::scripted_cluster::ScriptedCluster;

@@ -1,8 +1,8 @@
 //! Views follow new steps, unless the user holds them. `now` and actions on the cluster release them.
 
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::ids::Screen;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::command::ids::Screen;
 use epaxos_screens::panes::space_time::SpaceTimePane;
 use epaxos_screens::panes::trace::TracePane;
 

@@ -3,7 +3,7 @@
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::component_search::{ComponentSearch, MoveKind};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::command::ids::PaneId;
 use proptest::prelude::*;
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -2,10 +2,10 @@
 
 use crate::drawn_graph::DrawnGraph;
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::screens::key_bindings;
-use epaxos_screens::theme::Theme;
 use ratatui::layout::Rect;
 
 use crate::graph::{blocked, open};

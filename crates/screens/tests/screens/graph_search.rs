@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
-use epaxos_screens::area::inner;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
 use crate::random_run::RandomRun;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::viewer::Viewer;
 use epaxos_protocol::id::InstanceId;
-use epaxos_screens::area::inner;
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
 use crate::scripted_cluster::ScriptedCluster;

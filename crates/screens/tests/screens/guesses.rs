@@ -3,9 +3,9 @@
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL};

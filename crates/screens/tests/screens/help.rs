@@ -2,8 +2,8 @@
 
 use crate::shell::go;
 use epaxos_screens::app::Mode;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::overlay::Overlay;
+use epaxos_screens::command::ids::Screen;
+use epaxos_screens::widgets::overlay::Overlay;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;

@@ -8,7 +8,7 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, S
 use epaxos_core::observe::edges::{EdgeLimits, dependencies, dependents};
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;

@@ -1,7 +1,7 @@
 //! Key bindings on keyboards with other scripts.
 
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::ids::Screen;
+use epaxos_screens::command::ids::Screen;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::user::User;
 

@@ -3,7 +3,7 @@
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::RunKind;
-use epaxos_screens::effect::UiEffect;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;

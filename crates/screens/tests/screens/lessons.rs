@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 
 use epaxos_core::lesson::{BUILT_IN, Lesson, LessonQuestion, find_lesson};
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_screens::area::inner;
-use epaxos_screens::context::LessonProgress;
-use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::command::ids::{PaneId, Screen};
+use epaxos_screens::model::context::LessonProgress;
 use ratatui::style::Modifier;
 use serde_json::json;
 

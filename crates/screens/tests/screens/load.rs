@@ -1,7 +1,7 @@
 //! A load on the screen, and in branches.
 
 use epaxos_core::control::request::Report;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::LARGE;
 use crate::user::User;

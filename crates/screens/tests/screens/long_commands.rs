@@ -1,7 +1,7 @@
 //! A long command shows its progress, and `pause`, `cancel` and Ctrl-C act on it at once.
 
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;

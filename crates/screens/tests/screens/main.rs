@@ -84,8 +84,8 @@ mod words;
 
 use std::time::Duration;
 
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::command::ids::PaneId;
 use scripted_cluster::ScriptedCluster;
 use user::User;
 
@@ -110,7 +110,7 @@ const SIZES: [((u16, u16), &str); 2] = [(LARGE, "120x40"), (SMALL, "80x24")];
 fn checks_of_correct_and_incorrect_runs() {
     for (size, name) in SIZES {
         let mut user = User::conflict(size);
-        user.send(epaxos_screens::screen_event::ScreenEvent::Tick(Duration::from_secs(1)));
+        user.send(epaxos_screens::app::screen_event::ScreenEvent::Tick(Duration::from_secs(1)));
         user.press("8 j");
         assert_screen!(format!("checks_sound_{name}"), user);
         assert_screen!(format!("checks_choice_{name}"), User::with(checks::lost_choice(), size));

@@ -15,7 +15,7 @@ use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::header::header;
 use crate::scripted_cluster::ScriptedCluster;

@@ -7,7 +7,7 @@ use epaxos_core::observe::cluster_event::Effect;
 use epaxos_core::observe::series::Stage;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::dashboard::assert_shows;
 use crate::random_run::RandomRun;

@@ -8,9 +8,9 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::CourseAction;
-use epaxos_screens::offer::Offer;
-use epaxos_screens::outline::{Outline, Region};
-use epaxos_screens::prose::Piece;
+use epaxos_screens::chrome::outline::{Outline, Region};
+use epaxos_screens::command::offer::Offer;
+use epaxos_screens::widgets::prose::Piece;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings};
 use fastrand::Rng;
 

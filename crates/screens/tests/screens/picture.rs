@@ -1,7 +1,7 @@
 //! Text versions of a screen for comparisons.
 
 use epaxos_protocol::instance::Phase;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::cells::theme::Theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Color, Style};

@@ -8,8 +8,8 @@ use epaxos_screens::RunKind;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::Mode;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::render::offers;
+use epaxos_screens::chrome::offers;
+use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::screens::key_bindings;
 use fastrand::Rng;
 

@@ -6,7 +6,7 @@ use epaxos_core::observe::log::proposed_instance;
 use epaxos_core::observe::view::ReplicaView;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::panes::trace::TracePane;
 use fastrand::Rng;
 use ratatui::buffer::Buffer;

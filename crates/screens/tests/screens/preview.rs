@@ -2,7 +2,7 @@
 
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;

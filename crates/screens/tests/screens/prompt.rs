@@ -4,8 +4,8 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::overlay::Overlay;
+use epaxos_screens::command::ids::Screen;
+use epaxos_screens::widgets::overlay::Overlay;
 use epaxos_screens::{ScreenEvent, UiEffect};
 
 use crate::scripted_cluster::ScriptedCluster;

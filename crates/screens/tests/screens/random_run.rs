@@ -4,7 +4,7 @@ use std::fmt;
 
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::command::ScriptCommand;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 use fastrand::Rng;
 
 use crate::scripted_cluster::ScriptedCluster;

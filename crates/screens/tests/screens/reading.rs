@@ -5,9 +5,9 @@ use std::time::Duration;
 use crate::shell::{go, person};
 use epaxos_screens::Hosting;
 use epaxos_screens::RunKind;
-use epaxos_screens::area::inner;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::overlay::Overlay;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::widgets::overlay::Overlay;
 use ratatui::layout::Rect;
 
 use crate::SIZES;

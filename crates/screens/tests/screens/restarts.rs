@@ -18,8 +18,8 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::replica::StoredState;
 use epaxos_protocol::time::Time;
 use epaxos_screens::action::Action;
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::header::header;
 use crate::scripted_cluster::ScriptedCluster;

@@ -4,10 +4,10 @@ use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
+use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::completion::{KnownNames, candidates};
-use epaxos_screens::context::Severity;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::overlay::Overlay;
+use epaxos_screens::model::context::Severity;
+use epaxos_screens::widgets::overlay::Overlay;
 use epaxos_screens::{Row, ScreenEvent};
 use fastrand::Rng;
 

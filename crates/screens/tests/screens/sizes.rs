@@ -4,9 +4,9 @@
 use epaxos_core::script::file::Script;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation;
-use epaxos_screens::area::SizeClass;
-use epaxos_screens::ids::{PaneId, Screen};
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::area::SizeClass;
+use epaxos_screens::command::ids::{PaneId, Screen};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

@@ -1,7 +1,7 @@
 //! What 80x24 must show.
 
 use epaxos_core::lesson::{BUILT_IN, Lesson};
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::viewer::Viewer;
 use crate::{SMALL, lessons};

@@ -3,7 +3,7 @@
 use epaxos_core::explain::proposal;
 use epaxos_core::observe::log::instance_of;
 use epaxos_protocol::message::Message;
-use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::panes::space_time::SpaceTimePane;
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -2,8 +2,8 @@
 
 use epaxos_core::observe::series::Stage;
 use epaxos_screens::action::ScreenAction;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::PaneId;
 
 use crate::dashboard::{Dashboard, assert_shows};
 use crate::stage::card;

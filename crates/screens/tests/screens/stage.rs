@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::theme::Theme;
+use epaxos_screens::command::ids::PaneId;
 use ratatui::buffer::Buffer;
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use epaxos_core::control::pending_input::PendingInput;
-use epaxos_screens::ids::Screen;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::Screen;
 use epaxos_screens::panes::space_time::SpaceTimePane;
-use epaxos_screens::screen_event::ScreenEvent;
 use ratatui::style::Modifier;
 
 use crate::scripted_cluster::ScriptedCluster;

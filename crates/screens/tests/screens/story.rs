@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::{Path, Phase};
-use epaxos_screens::area::inner;
-use epaxos_screens::context::Severity;
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::model::context::Severity;
 
 use crate::picture;
 use crate::size::{sample, scaled};

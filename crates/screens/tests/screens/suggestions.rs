@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_screens::FrontEnd;
-use epaxos_screens::offer::OfferAction;
-use epaxos_screens::overlay::Overlay;
-use epaxos_screens::render::offers;
+use epaxos_screens::chrome::offers;
+use epaxos_screens::command::offer::OfferAction;
+use epaxos_screens::widgets::overlay::Overlay;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::shell::{go, person, refusal, somewhere};

@@ -6,9 +6,9 @@ use epaxos_screens::FrontEnd;
 use epaxos_screens::Hosting;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::Screen;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;

@@ -5,7 +5,7 @@ use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::branch_format::known;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_screens::app::Mode;
-use epaxos_screens::ids::Screen;
+use epaxos_screens::command::ids::Screen;
 use proptest::prelude::*;
 
 use crate::scripted_cluster::ScriptedCluster;
@@ -68,7 +68,7 @@ fn steps_during_time_travel_appear_on_return() {
     user.press("p p p");
     user.cluster.run(&["put y 2 @R3", "settle"]);
     let reports = user.cluster.take_reports();
-    user.send(epaxos_screens::screen_event::ScreenEvent::Reports(reports));
+    user.send(epaxos_screens::app::screen_event::ScreenEvent::Reports(reports));
     assert_eq!(shown_len(&user), steps - 3);
     assert!(live_len(&user) > steps);
     user.press("$");
@@ -407,7 +407,7 @@ fn playback_stops_at_the_live_cluster() {
     user.press("s");
     for second in 1..40u64 {
         let tick = std::time::Duration::from_secs(second);
-        user.send(epaxos_screens::screen_event::ScreenEvent::Tick(tick));
+        user.send(epaxos_screens::app::screen_event::ScreenEvent::Tick(tick));
     }
     assert!(user.app.context().timeline.replay.is_none() && !user.app.context().playback.on);
     assert_eq!(live_len(&user), steps);
@@ -421,7 +421,7 @@ fn a_breakpoint_hit_during_time_travel_is_announced_on_return() {
     user.press("p p");
     user.cluster.run(&["put y 2 @R1", "settle"]);
     let reports = user.cluster.take_reports();
-    user.send(epaxos_screens::screen_event::ScreenEvent::Reports(reports));
+    user.send(epaxos_screens::app::screen_event::ScreenEvent::Reports(reports));
     assert!(user.app.context().timeline.stopped.is_none());
     user.press("$");
     assert!(user.app.context().timeline.stopped.is_some(), "{}", user.text());

@@ -1,7 +1,7 @@
 //! Common defects of terminal programs that this monitor avoids.
 
-use epaxos_screens::screen_event::ScreenEvent;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::theme::Theme;
 use ratatui::style::{Color, Modifier};
 use std::time::Duration;
 

@@ -1,12 +1,12 @@
 //! At 80x24, each offer does what it says, each line names its command, and no count hides a part.
 
 use epaxos_protocol::instance::Phase;
-use epaxos_screens::area::inner;
-use epaxos_screens::context::Severity;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::offer::{Offer, OfferAction};
-use epaxos_screens::render::offers;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::cells::area::inner;
+use epaxos_screens::chrome::offers;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::command::offer::{Offer, OfferAction};
+use epaxos_screens::model::context::Severity;
 
 use crate::size::sample;
 use crate::viewer::Viewer;

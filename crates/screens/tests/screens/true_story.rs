@@ -12,7 +12,7 @@ use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::MessageKind;
-use epaxos_screens::ids::PaneId;
+use epaxos_screens::command::ids::PaneId;
 use fastrand::Rng;
 
 use crate::LARGE;

@@ -6,9 +6,9 @@ use crossterm::event::{KeyCode, KeyEvent};
 use epaxos_screens::FrontEnd;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::Screen;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
@@ -40,7 +40,7 @@ fn down(user: &User) -> Vec<usize> {
 }
 
 fn is_offered(user: &User, words: &str) -> bool {
-    let offers = epaxos_screens::render::offers(&user.app);
+    let offers = epaxos_screens::chrome::offers(&user.app);
     offers.iter().any(|offer| format!("{} {}", offer.key_names(), offer.label).contains(words))
 }
 

@@ -7,8 +7,8 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::sim::cluster::paced::PacedCluster;
 use epaxos_screens::app::Mode;
-use epaxos_screens::effect::UiEffect;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::model::effect::UiEffect;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::{User, key};

@@ -3,7 +3,7 @@
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::RunKind;
-use epaxos_screens::outline::Outline;
+use epaxos_screens::chrome::outline::Outline;
 use fastrand::Rng;
 
 use crate::size::scaled;

@@ -1,10 +1,10 @@
 //! Why-questions: answers, their clauses, and the links of the clauses.
 
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::ids::Screen;
-use epaxos_screens::overlay::Overlay;
+use epaxos_screens::command::ids::PaneId;
+use epaxos_screens::command::ids::Screen;
 use epaxos_screens::panes::space_time::SpaceTimePane;
+use epaxos_screens::widgets::overlay::Overlay;
 
 use crate::graph;
 use crate::scripted_cluster::ScriptedCluster;
@@ -112,7 +112,7 @@ fn every_description_of_an_instance_uses_the_same_replica() {
     let best = user.view().best_informed(id);
     assert_eq!(best, Some(ReplicaId(1)));
     assert_eq!(user.app.context().derived.neighbourhood.observer(), best);
-    let short = epaxos_screens::draw::reason::in_short(user.app.context());
+    let short = epaxos_screens::widgets::draw::reason::in_short(user.app.context());
     assert!(short.as_ref().is_some_and(|short| short.contains(" at R1: ")), "{short:?}");
     user.press("w");
     let answer = user.app.context().answer().expect("an answer").2;

@@ -1,7 +1,7 @@
 //! The next steps that the screen keeps in sight, and words that lead to their thing.
 
 use epaxos_core::script::command::ScriptCommand;
-use epaxos_screens::ids::{PaneId, Screen};
+use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::{Row, glossary};
 
 use crate::size::sample;

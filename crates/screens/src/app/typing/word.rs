@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
-use crate::shell::action::Action;
-use crate::shell::row::Row;
-use crate::shell::table::TARGET;
+use crate::command::action::Action;
+use crate::command::row::Row;
+use crate::command::table::TARGET;
 
 /// A letter that has acted as a key, and may begin a command.
 #[derive(Clone, Copy, Debug)]

@@ -7,14 +7,14 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
 
-use crate::area::split;
-use crate::context::Context;
-use crate::context::showing::Showing;
-use crate::draw::draw_lines;
-use crate::draw::offers::columns;
+use crate::cells::area::split;
+use crate::cells::text;
+use crate::model::context::Context;
+use crate::model::context::showing::Showing;
 use crate::panes::charts::marks::{self, LabelRow, Placed};
 use crate::panes::charts::scale::LABELS;
-use crate::text;
+use crate::widgets::draw::draw_lines;
+use crate::widgets::draw::offers::columns;
 use epaxos_core::observe::series::Series;
 use epaxos_core::timeline::tree::BranchId;
 

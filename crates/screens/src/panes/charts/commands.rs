@@ -8,15 +8,15 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
-use crate::draw::offers;
-use crate::glyphs::BARS;
-use crate::offer::Offer;
+use crate::cells::glyphs::BARS;
+use crate::cells::text;
+use crate::cells::theme::Theme;
+use crate::command::offer::Offer;
+use crate::model::context::Context;
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::marks::LabelRow;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, short_time};
-use crate::text;
-use crate::theme::Theme;
+use crate::widgets::draw::offers;
 use epaxos_core::observe::series::{Stage, Tally};
 use epaxos_protocol::instance::{Path, Phase};
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
+use crate::cells::theme::Theme;
+use crate::model::context::Context;
 use crate::panes::charts::commands;
 use crate::panes::charts::scale::{micros, short_time};
-use crate::theme::Theme;
 use epaxos_core::explain::Obstacle;
 use epaxos_core::observe::series::{LONG_WAIT, Series, Stage, Tally};
 use epaxos_protocol::instance::Path;

@@ -8,7 +8,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Sparkline;
 
-use crate::context::Context;
+use crate::model::context::Context;
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, round_time, short_time};

@@ -7,8 +7,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::draw::offers::columns;
-use crate::theme::Theme;
+use crate::cells::theme::Theme;
+use crate::widgets::draw::offers::columns;
 use epaxos_core::observe::series::Mark;
 
 /// A mark and its column.

@@ -6,8 +6,8 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
 
-use crate::text;
-use crate::theme::Theme;
+use crate::cells::text;
+use crate::cells::theme::Theme;
 
 /// The columns to the left of a chart.
 pub(crate) const LABELS: u16 = 6;

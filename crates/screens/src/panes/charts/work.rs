@@ -6,10 +6,10 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
-use crate::draw::phases::kind_style;
-use crate::draw::{counts, draw_lines};
-use crate::text;
+use crate::cells::text;
+use crate::model::context::Context;
+use crate::widgets::draw::phases::kind_style;
+use crate::widgets::draw::{counts, draw_lines};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::message::MessageKind;
 

@@ -2,14 +2,14 @@
 
 use ratatui::layout::{Position, Rect, Size};
 
-use crate::context::Context;
-use crate::draw::phases::kind_style;
-use crate::graph::shapes::Shape;
+use crate::cells::graph::shapes::Shape;
+use crate::cells::text;
+use crate::model::context::Context;
 use crate::panes::cluster::labels::{answered_command, wordings};
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::Marker;
-use crate::text;
+use crate::widgets::draw::phases::kind_style;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_protocol::id::MessageId;
 

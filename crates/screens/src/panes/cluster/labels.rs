@@ -2,13 +2,13 @@
 
 use ratatui::layout::{Rect, Size};
 
-use crate::context::Context;
-use crate::draw::command_name;
+use crate::cells::text;
+use crate::model::context::Context;
 use crate::panes::cluster::border::Border;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::Marker;
-use crate::text;
+use crate::widgets::draw::command_name;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::command::Payload;

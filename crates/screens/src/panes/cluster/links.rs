@@ -7,12 +7,12 @@ use ratatui::symbols;
 use ratatui::text::Line;
 use ratatui::widgets::canvas::{self, Canvas};
 
-use crate::context::{Context, reach};
-use crate::draw::phases::kind_style;
-use crate::graph::shapes::Shape;
+use crate::cells::graph::shapes::Shape;
+use crate::model::context::{Context, reach};
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::between;
 use crate::panes::cluster::traffic::{Marker, cut_at};
+use crate::widgets::draw::phases::kind_style;
 use epaxos_core::observe::links::LinkId;
 
 /// Draws the links. Those between the sides of a partition are absent, and any other cut breaks its link once.

@@ -5,7 +5,7 @@ use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 use ratatui::widgets::Clear;
 
-use crate::context::Context;
+use crate::model::context::Context;
 use crate::panes::cluster::places::{Point, between};
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::context::Context;
+use crate::model::context::Context;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::links::LinkId;

@@ -1,6 +1,6 @@
 //! The counters of messages in few rows. The rows always add up to all messages.
 
-use crate::draw::counts;
+use crate::widgets::draw::counts;
 use epaxos_core::observe::series::Series;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::message::MessageKind;

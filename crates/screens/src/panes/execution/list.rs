@@ -1,8 +1,8 @@
 //! The list of instances on the Graph screen: executed ones in order, then the others.
 
-use crate::context::selection::Selection;
-use crate::list::ListState;
-use crate::pane::ListFilter;
+use crate::model::context::selection::Selection;
+use crate::panes::pane::ListFilter;
+use crate::widgets::list::ListState;
 use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};

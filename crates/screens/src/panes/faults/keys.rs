@@ -1,12 +1,12 @@
 //! The keys of the pane. Each one sends a command that the user can also type.
 
-use crate::keys::KeyContext;
-use crate::keys::press::char;
-use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
-use crate::shell::action::Action;
-use crate::shell::action::ScreenAction;
-use crate::shell::pane_key::Movement;
-use crate::shell::pane_key::PaneKey;
+use crate::command::action::Action;
+use crate::command::action::ScreenAction;
+use crate::command::keys::KeyContext;
+use crate::command::keys::press::char;
+use crate::command::keys::table::{ENTER, RIGHT, TableRow, bind};
+use crate::command::pane_key::Movement;
+use crate::command::pane_key::PaneKey;
 
 /// The context of the keys.
 pub(crate) const CONTEXT: KeyContext = KeyContext::Pane("faults");

@@ -4,12 +4,13 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
-use crate::draw::clock;
-use crate::draw::members;
-use crate::glyphs;
-use crate::text::{self, cell, left, whole};
-use crate::theme::Theme;
+use crate::cells::glyphs;
+use crate::cells::text;
+use crate::cells::text::{cell, left, whole};
+use crate::cells::theme::Theme;
+use crate::model::context::Context;
+use crate::widgets::draw::clock;
+use crate::widgets::draw::members;
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::context::Context;
-use crate::context::faults::is_faulty;
-use crate::draw::reason;
+use crate::model::context::Context;
+use crate::model::context::faults::is_faulty;
+use crate::widgets::draw::reason;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::links::{Delay, LinkId};

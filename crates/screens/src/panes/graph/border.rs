@@ -4,11 +4,11 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
-use crate::glyphs;
-use crate::graph::picture::{GraphPicture, Omissions, PlacedNode, Shape};
-use crate::graph::surroundings::{Stub, StubReason};
-use crate::text;
+use crate::cells::glyphs;
+use crate::cells::graph::picture::{GraphPicture, Omissions, PlacedNode, Shape};
+use crate::cells::graph::surroundings::{Stub, StubReason};
+use crate::cells::text;
+use crate::model::context::Context;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::edges::{EdgeLimits, dependencies};
 use epaxos_core::observe::interference::AccessedKeys;

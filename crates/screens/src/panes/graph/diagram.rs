@@ -7,20 +7,20 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::Line;
 
-use crate::context::following::Following;
-use crate::context::{Context, Severity};
-use crate::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
-use crate::graph::geometry::point;
-use crate::graph::order::InstanceOrder;
-use crate::graph::paint::{as_text, paint};
-use crate::graph::picture::{GraphPicture, PictureAnchor, PictureRequest, PlacedNode};
-use crate::graph::vectors::replace_edges;
-use crate::offer::Offer;
-use crate::pane::Placement;
+use crate::cells::graph::geometry::point;
+use crate::cells::graph::order::InstanceOrder;
+use crate::cells::graph::paint::{as_text, paint};
+use crate::cells::graph::picture::{GraphPicture, PictureAnchor, PictureRequest, PlacedNode};
+use crate::cells::graph::vectors::replace_edges;
+use crate::cells::text;
+use crate::command::offer::Offer;
+use crate::command::pane_key::Movement;
+use crate::command::pane_key::PaneKey;
+use crate::model::context::following::Following;
+use crate::model::context::{Context, Severity};
 use crate::panes::graph::border;
-use crate::shell::pane_key::Movement;
-use crate::shell::pane_key::PaneKey;
-use crate::text;
+use crate::panes::pane::Placement;
+use crate::widgets::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
 use epaxos_protocol::id::InstanceId;
 
 /// The picture of the graph. The pane lays it out when it draws it, and keeps it until its input

@@ -1,7 +1,7 @@
 //! The views of the dependency graph: a picture, a matrix, the waiting instances, or the component
 //! search step by step.
 
-use crate::list::ListState;
+use crate::widgets::list::ListState;
 use epaxos_core::observe::component_search::{ComponentSearch, SearchMove};
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};

@@ -3,9 +3,9 @@
 use ratatui::style::Style;
 use ratatui::text::Line;
 
-use crate::context::Context;
+use crate::cells::text;
+use crate::model::context::Context;
 use crate::panes::logs::column::Column;
-use crate::text;
 use epaxos_core::observe::view::{InstanceView, ReplicaView, View};
 use epaxos_protocol::epoch::{Standing, member_list};
 use epaxos_protocol::id::InstanceId;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::context::Context;
+use crate::model::context::Context;
 use epaxos_core::observe::interference::AccessedKeys;
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::command::{Key, Payload};

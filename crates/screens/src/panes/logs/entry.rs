@@ -2,10 +2,11 @@
 
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
-use crate::glyphs;
+use crate::cells::glyphs;
+use crate::cells::text;
+use crate::cells::text::{cell, whole};
+use crate::model::context::Context;
 use crate::panes::logs::conflicts::{Conflicts, MARK};
-use crate::text::{self, cell, whole};
 use epaxos_core::observe::interference::namesake;
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::command::{Operation, Payload};

@@ -1,6 +1,6 @@
 //! The list of held messages, and of the timers of paused replicas.
 
-use crate::list::ListState;
+use crate::widgets::list::ListState;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::in_flight::Flight;

@@ -3,8 +3,9 @@
 use hdrhistogram::Histogram;
 use ratatui::text::{Line, Span};
 
-use crate::context::Context;
-use crate::text::{self, cell, number};
+use crate::cells::text;
+use crate::cells::text::{cell, number};
+use crate::model::context::Context;
 use epaxos_core::observe::count::noun;
 use epaxos_core::observe::counters::Counters;
 use epaxos_core::observe::series::Stage;

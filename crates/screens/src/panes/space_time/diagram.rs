@@ -4,15 +4,15 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
-use crate::context::Context;
-use crate::draw::phases::kind_style;
-use crate::glyphs;
+use crate::cells::glyphs;
+use crate::cells::text;
+use crate::model::context::Context;
 use crate::panes::space_time::arrow::{self, Fate, Look};
 use crate::panes::space_time::lanes::{End, Lanes, gutter};
 use crate::panes::space_time::lifelines::Down;
 use crate::panes::space_time::rows::{DiagramItem, SpaceTime};
 use crate::panes::space_time::words;
-use crate::text;
+use crate::widgets::draw::phases::kind_style;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
 
@@ -44,7 +44,7 @@ impl Diagram<'_> {
                 let next = lanes.seen.iter().find(|(_, next)| next > column);
                 let room = next.map_or(area.right(), |(_, next)| *next).saturating_sub(*column);
                 let room = usize::from(room).saturating_sub(name.len() + 2).max(5);
-                name = format!("{name} {}", crate::text::cut(topology.site(*id), room));
+                name = format!("{name} {}", crate::cells::text::cut(topology.site(*id), room));
             }
             let mut style = if up { theme.strong() } else { theme.bad() };
             if pointed == Some(id) && self.focused {

@@ -3,8 +3,8 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use crate::context::following::Following;
-use crate::list::ListState;
+use crate::model::context::following::Following;
+use crate::widgets::list::ListState;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::in_flight::Flight;

@@ -1,7 +1,7 @@
 //! The labels along the arrows, and the notes on the outcome of events.
 
-use crate::draw::members;
-use crate::text;
+use crate::cells::text;
+use crate::widgets::draw::members;
 use epaxos_core::explain::proposal;
 use epaxos_core::observe::log::Entry;
 use epaxos_core::observe::view::View;

@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use crate::context::following::Following;
-use crate::list::ListState;
-use crate::pane::ListFilter;
+use crate::model::context::following::Following;
+use crate::panes::pane::ListFilter;
+use crate::widgets::list::ListState;
 use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::trace::TraceLine;

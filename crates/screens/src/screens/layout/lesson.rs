@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use ratatui::layout::Rect;
 
-use crate::area::{SizeClass, split, take_bottom, take_top};
-use crate::ids::PaneId;
+use crate::cells::area::{SizeClass, split, take_bottom, take_top};
+use crate::command::ids::PaneId;
 use crate::screens::layout::overview::HELD;
 use crate::screens::layout::request::{LayoutRequest, LessonNeeds, Panes, TALL};
 use epaxos_core::lesson::side_pane::SidePane;

@@ -3,8 +3,8 @@
 
 use ratatui::layout::Rect;
 
-use crate::area::{SizeClass, split, take_bottom, take_top};
-use crate::ids::PaneId;
+use crate::cells::area::{SizeClass, split, take_bottom, take_top};
+use crate::command::ids::PaneId;
 use crate::screens::layout::request::{LayoutRequest, Panes, TALL, WIDE};
 
 /// The panes in the order of the focus. The last two are tables, which appear only with the focus.

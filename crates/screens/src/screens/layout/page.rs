@@ -2,8 +2,8 @@
 
 use ratatui::layout::{Rect, Size};
 
-use crate::area::{split, take_bottom, take_top};
-use crate::ids::PaneId;
+use crate::cells::area::{split, take_bottom, take_top};
+use crate::command::ids::PaneId;
 use crate::screens::layout::lesson::{DEFAULT, diagram_width, focus_order, panes_of};
 use crate::screens::layout::request::{LayoutRequest, Panes};
 

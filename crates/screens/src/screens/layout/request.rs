@@ -2,7 +2,7 @@
 
 use ratatui::layout::Rect;
 
-use crate::ids::{PaneId, Screen};
+use crate::command::ids::{PaneId, Screen};
 use epaxos_core::lesson::side_pane::SidePane;
 
 /// The input of a layout.

@@ -2,8 +2,8 @@
 
 use ratatui::layout::Rect;
 
-use crate::area::{SizeClass, split, take_bottom};
-use crate::ids::PaneId;
+use crate::cells::area::{SizeClass, split, take_bottom};
+use crate::command::ids::PaneId;
 use crate::screens::layout::overview::{HELD, ORDER};
 use crate::screens::layout::request::{LayoutRequest, Panes};
 

@@ -1,8 +1,8 @@
 //! Reads the dashboard off the screen, in the dark theme.
 
 use epaxos_protocol::instance::Phase;
-use epaxos_screens::glyphs::BARS;
-use epaxos_screens::theme::Theme;
+use epaxos_screens::cells::glyphs::BARS;
+use epaxos_screens::cells::theme::Theme;
 use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 

@@ -19,7 +19,7 @@ use epaxos_screens::FrontEnd;
 use epaxos_screens::PlainMonitor;
 use epaxos_screens::app::App;
 use epaxos_screens::app::Mode;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
 use fastrand::Rng;
 
 use super::reading::{Chart, Dashboard};

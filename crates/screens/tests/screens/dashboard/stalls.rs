@@ -10,8 +10,8 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::time::Time;
 use epaxos_screens::action::ScreenAction;
-use epaxos_screens::ids::PaneId;
-use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::app::screen_event::ScreenEvent;
+use epaxos_screens::command::ids::PaneId;
 
 use super::{Dashboard, after, assert_shows, report};
 use crate::random_run::RandomRun;

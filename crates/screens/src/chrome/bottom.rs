@@ -1,0 +1,180 @@
+//! The last message: the answer to a command, an error, or else a remark about the selection. The
+//! narration has its own rows above it, so neither hides the other.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::Line;
+
+use crate::app::{App, Mode};
+use crate::cells::area::{split, take_bottom};
+use crate::cells::text;
+use crate::chrome::narration;
+use crate::command::action::CourseAction;
+use crate::command::offer::Offer;
+use crate::command::pane_key::EditKey;
+use crate::model::context::Severity;
+use crate::model::context::showing::Showing;
+use crate::widgets::draw::{draw_lines, offers, reason, situation};
+use crate::widgets::overlay::Overlay;
+use crate::widgets::prompt::Prompt;
+use crate::widgets::prose::{Block, BlockKind, Piece, UNWRAPPED};
+
+/// Draws the last message at the end of an area, and the narration above it.
+pub(crate) fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
+    let cx = &app.monitor.context;
+    let (sentence, style) = sentence(app, frame.area()).unwrap_or_default();
+    let lines = lines(&sentence, area.width, app);
+    let used = lines.last().map_or(0, |line| text::width(line));
+    let mut own = take_bottom(&mut area, u16::try_from(lines.len().max(1)).unwrap_or(1));
+    area.height = area.height.min(app.screens.narration_rows(frame.area(), cx));
+    if !area.is_empty() {
+        narration::render(frame, area, app);
+    }
+    let lines = lines.into_iter().map(|line| Line::styled(format!(" {line}"), style));
+    draw_lines(frame, own, lines.collect());
+    if !sentence.is_empty() {
+        offers::mark(frame, own, offers_in_messages(app), cx);
+    }
+    let free = usize::from(own.width).saturating_sub(used + GAP);
+    if app.mode == Mode::Prompt
+        && let Some(earlier) = earlier(app, &sentence, free)
+    {
+        let row = take_bottom(&mut own, 1);
+        let (_, end) = split(row, row.width.saturating_sub(offers::columns(&earlier) + 1));
+        frame.render_widget(Line::styled(earlier, cx.theme().dim()), end);
+    }
+}
+
+impl App {
+    /// Returns the rows that the last message needs in a terminal.
+    pub(crate) fn sentence_rows(&self, screen: Rect) -> u16 {
+        let Some((sentence, _)) = sentence(self, screen) else { return 1 };
+        u16::try_from(lines(&sentence, screen.width, self).len().max(1)).unwrap_or(1)
+    }
+}
+
+fn sentence(app: &App, screen: Rect) -> Option<(String, Style)> {
+    message_with_tips(app)
+        .or_else(|| remark(app, screen, app.screens.narration_rows(screen, &app.monitor.context)))
+}
+
+fn message_with_tips(app: &App) -> Option<(String, Style)> {
+    if app.monitor.tips.is_empty() || app.monitor.context.is_in_demo() {
+        return message(app);
+    }
+    let tips = app.monitor.tips.join("; ");
+    // Below a window, a single row is visible.
+    Some(match message(app).filter(|_| app.overlay.is_none()) {
+        Some((said, style)) => (format!("{said}; {tips}"), style),
+        None => (tips, app.monitor.context.theme().text()),
+    })
+}
+
+/// Breaks a sentence into rows.
+fn lines(sentence: &str, width: u16, app: &App) -> Vec<String> {
+    let columns = usize::from(width).saturating_sub(2);
+    let mut lines = text::wrap(sentence, columns);
+    lines.truncate(SENTENCE_ROWS);
+    // A window would cover the first rows.
+    if lines.len() > 1 && matches!(app.overlay, Some(Overlay::Output(_) | Overlay::Why)) {
+        return vec![text::cut(sentence, columns)];
+    }
+    lines
+}
+
+/// Returns the answers before a message, the newest first, as many as fit.
+fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
+    let mut fitting = None;
+    for answer in app
+        .monitor
+        .context
+        .feedback
+        .answers
+        .beside(app.monitor.context.timeline.shown_source(), message)
+    {
+        let answer = text::cut(answer, EARLIER_ANSWER_MAX);
+        let longer = match &fitting {
+            None => format!("earlier: {answer}"),
+            Some(newer) => format!("{newer}; {answer}"),
+        };
+        if text::width(&longer) > columns {
+            break;
+        }
+        fitting = Some(longer);
+    }
+    fitting
+}
+
+/// Returns the answers before the last message, for a web page. A screen reader does not repeat an item.
+pub(crate) fn earlier_block(app: &App) -> Option<Block> {
+    let (sentence, _) = message(app).unwrap_or_default();
+    let words = earlier(app, &sentence, app.monitor.context.surface.area.width.into())?;
+    Some(Block::new(BlockKind::Item, [Piece::Text(words, app.monitor.context.theme().dim())]))
+}
+
+/// The least columns around and between a message and the earlier answers.
+const GAP: usize = 5;
+
+/// The most columns of an earlier answer.
+const EARLIER_ANSWER_MAX: usize = 40;
+
+/// Returns the last message, for a web page.
+pub(crate) fn block(app: &App) -> Option<Block> {
+    let (sentence, style) =
+        message(app).or_else(|| remark(app, app.monitor.context.surface.area, 1))?;
+    Some(
+        Block::paragraph(text::cut(&sentence, UNWRAPPED), style)
+            .with_offers(offers_in_messages(app)),
+    )
+}
+
+/// The maximum number of rows of a sentence. Longer texts appear in a window.
+const SENTENCE_ROWS: usize = 8;
+
+/// Returns an error in the typed line, the result of a command, or the news of a watch.
+fn message(app: &App) -> Option<(String, Style)> {
+    let (cx, theme) = (&app.monitor.context, app.monitor.context.theme());
+    if let (Showing::Demo, Some(demo)) = (cx.showing(), &cx.demo) {
+        return Some((demo.sentence.clone(), theme.strong()));
+    }
+    let news = cx.derived.watching.news();
+    let (said, style) = match (app.edited_line().and_then(Prompt::error), &cx.feedback.message) {
+        (Some(error), _) => {
+            return Some((format!("! {}", error.message), theme.bad()));
+        }
+        (_, Some((said, Severity::Bad))) => return Some((format!("! {said}"), theme.bad())),
+        (_, Some((said, Severity::Good))) => (said, theme.strong()),
+        (_, Some((said, Severity::Plain))) => (said, theme.text()),
+        (_, None) => return news.map(|news| (news, theme.text())),
+    };
+    Some((news.map_or_else(|| said.clone(), |news| format!("{said}; {news}")), style))
+}
+
+/// Returns the line without a message: the effect of the message or timer under the cursor, a fault that
+/// stops the cluster, or the state of the selected instance. It omits what the narration or a pane says.
+fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style)> {
+    let cx = &app.monitor.context;
+    if narration_rows > 1 && !app.screens.shows_challenge(cx) {
+        return None;
+    }
+    if let Some(sentence) = cx.preview(app.mode == Mode::Prompt).or_else(|| situation::sentence(cx))
+    {
+        return Some((sentence, cx.theme().notable()));
+    }
+    // At the prompt, the earlier answers matter more than the selection.
+    let has_answers = !app.shows_selection() && !cx.feedback.answers.is_empty();
+    if narration_rows > 0 || has_answers || !app.screens.needs_summary(screen, cx) {
+        return None;
+    }
+    let why = format!("{} {}", cx.selection.instance?, reason::in_short(cx)?);
+    Some((text::cut(&why, usize::from(screen.width).saturating_sub(3)), cx.theme().dim()))
+}
+
+/// Returns the offers that messages make in their words.
+fn offers_in_messages(app: &App) -> Vec<Offer> {
+    let cx = &app.monitor.context;
+    let stop = cx.is_replaying().then(|| cx.offer(EditKey::Back, "stops it"));
+    let lessons = cx.offer(CourseAction::Return, "returns to the lessons");
+    stop.into_iter().chain([lessons]).chain(situation::offer(cx)).collect()
+}

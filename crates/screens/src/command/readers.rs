@@ -1,0 +1,178 @@
+//! Reads the arguments that need more than a line in the table.
+
+use crate::cells::theme::Theme;
+use crate::command::action::Action;
+use crate::command::action::CourseAction;
+use crate::command::action::Destination;
+use crate::command::action::PastAction;
+use crate::command::action::ScreenAction;
+use crate::command::arguments::{ArgumentError, Arguments};
+use crate::command::exporting::Export;
+use crate::command::ids::{PaneId, Screen};
+use crate::command::row::Row;
+use crate::command::saving::Save;
+use epaxos_core::control::cluster::ProposedOperation;
+use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::timeline::what_if::StepChange;
+use epaxos_protocol::command::Operation;
+
+type Read = Result<Action, ArgumentError>;
+
+pub(crate) fn observer(line: &mut Arguments) -> Read {
+    let observer = if line.keyword("all") { None } else { Some(line.replica()?) };
+    Ok(ScreenAction::Observe(observer).into())
+}
+
+pub(crate) fn learn(line: &mut Arguments) -> Read {
+    Ok(CourseAction::Learn(line.text()?).into())
+}
+
+pub(crate) fn back(line: &mut Arguments) -> Read {
+    let Some(count) = line.word()? else { return Ok(PastAction::Back(1).into()) };
+    match count.parse() {
+        Ok(count @ 1..) => Ok(PastAction::Back(count).into()),
+        _ if count.starts_with('#') => {
+            Err(format!("back counts steps; did you mean goto {count}?").into())
+        }
+        _ => Err(format!("\"{count}\" is not a number of steps, as in back 5").into()),
+    }
+}
+
+pub(crate) fn goto(line: &mut Arguments) -> Read {
+    let destination = destination(&line.needed_word("a step or a bookmark")?)?;
+    Ok(Action::Past(PastAction::GoTo(destination)))
+}
+
+pub(crate) fn bookmark(line: &mut Arguments) -> Read {
+    let name = line.word()?;
+    if let Some(name) = &name
+        && (name.starts_with('#') || !matches!(destination(name), Ok(Destination::Bookmark(_))))
+    {
+        return Err(format!("\"{name}\" has another meaning in goto; choose another name").into());
+    }
+    Ok(Action::Past(PastAction::Bookmark(name)))
+}
+
+pub(crate) fn rename_branch(line: &mut Arguments) -> Read {
+    let first = line.needed_word("the new name")?;
+    Ok(Action::Past(match line.word()? {
+        Some(new) => PastAction::Rename(Some(first), new),
+        None => PastAction::Rename(None, first),
+    }))
+}
+
+/// A replica belongs to the cluster at the changed step, so the branch checks it.
+pub(crate) fn what_if(line: &mut Arguments) -> Read {
+    let words = line.words()?;
+    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    let (at, words) = match &words[..] {
+        [first, rest @ ..] if first.starts_with('#') => (Some(step(&first[1..])?), rest),
+        words => (None, words),
+    };
+    let (name, words) = match words {
+        [rest @ .., "as", name] => (Some((*name).to_owned()), rest),
+        words => (None, words),
+    };
+    let change = match words {
+        ["drop"] => StepChange::Drop,
+        ["duplicate" | "dup"] => StepChange::Duplicate,
+        ["delay"] => StepChange::Delay,
+        ["swap"] => StepChange::Swap,
+        ["crash"] => StepChange::Crash(None),
+        ["crash", id] => StepChange::Crash(Some(id.parse()?)),
+        ["change", words @ ..] if !words.is_empty() => StepChange::Propose(operations(words)?),
+        ["add", words @ .., at] if !words.is_empty() && at.starts_with('@') => {
+            let operations = operations(words)?;
+            StepChange::Add(at[1..].parse()?, operations)
+        }
+        ["add", ..] => {
+            return Err("add needs operations and a replica: add \"put x 2\" @R1"
+                .to_owned()
+                .into());
+        }
+        _ => {
+            return Err(ArgumentError::Missing(
+                "one of drop, duplicate, delay, swap, crash, change and add",
+            ));
+        }
+    };
+    Ok(Action::Past(PastAction::WhatIf(at, change, name)))
+}
+
+pub(crate) fn screen(line: &mut Arguments) -> Read {
+    let name = &line.text()?;
+    let view = match name.to_ascii_lowercase().as_str() {
+        // Alone, the titles of these panes are other commands.
+        "why" => Some(ScreenAction::Enlarge(PaneId::Why).into()),
+        "lesson" => Some(ScreenAction::Enlarge(PaneId::Lesson).into()),
+        name => Row::named(name).and_then(Row::view),
+    };
+    view.ok_or_else(|| unknown("screen", name, &Screen::TABS.map(|own| own.name().to_lowercase())))
+}
+
+pub(crate) fn theme(line: &mut Arguments) -> Read {
+    let name = &line.text()?;
+    name.parse()
+        .map(|theme| ScreenAction::Theme(theme).into())
+        .map_err(|_| unknown("theme", name, &Theme::ALL.map(Theme::name)))
+}
+
+pub(crate) fn save(line: &mut Arguments, replace: bool) -> Read {
+    let file = line.text()?;
+    if file.is_empty() {
+        return Err(ArgumentError::Missing("the name of a file"));
+    }
+    Ok(ScreenAction::Save(Save::new(file, replace)?).into())
+}
+
+pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {
+    let format = line.needed_word("a format and a file")?;
+    Ok(Action::Export(Export::new(&format, line.text()?, replace)?))
+}
+
+fn destination(word: &str) -> Result<Destination, String> {
+    let number = word.strip_prefix('#').unwrap_or(word);
+    Ok(match word {
+        "start" => Destination::Start,
+        "end" => Destination::End,
+        "now" => Destination::Now,
+        _ if number.starts_with(|c: char| c.is_ascii_digit()) => Destination::Step(step(number)?),
+        name => Destination::Bookmark(name.to_owned()),
+    })
+}
+
+fn step(number: &str) -> Result<u64, String> {
+    number.parse().map_err(|_| format!("\"{number}\" is not the number of a step, such as #12"))
+}
+
+fn operations(words: &[&str]) -> Result<Vec<Operation>, String> {
+    words.iter().map(|word| operation(word)).collect()
+}
+
+fn operation(word: &str) -> Result<Operation, String> {
+    let command = ScriptCommand::parse(word).map_err(|error| error.to_string())?;
+    let proposal = command.as_ref().and_then(ScriptCommand::proposal);
+    if let Some((_, Some(at))) = proposal {
+        return Err(format!(
+            "remove \"@{at}\"; change keeps the replica, and add needs it as the last word"
+        ));
+    }
+    if let Some((ProposedOperation { request: Some(request), .. }, _)) = &proposal {
+        return Err(format!("remove \"as={request}\"; the request gets a new name"));
+    }
+    let none = || format!("\"{word}\" is not an operation, such as \"put x 2\"");
+    proposal.map(|(proposal, _)| proposal.operation.clone()).ok_or_else(none)
+}
+
+/// Returns the error for a missing or unknown name.
+fn unknown<T: AsRef<str>>(what: &str, name: &str, names: &[T]) -> ArgumentError {
+    let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
+    let names = names.join(", ");
+    ArgumentError::Invalid(match name {
+        "" => format!("{what} needs a name; use {names}"),
+        name => format!("unknown {what} \"{name}\"; use {names}"),
+    })
+}
+
+#[cfg(test)]
+mod tests;

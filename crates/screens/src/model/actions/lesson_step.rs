@@ -1,0 +1,82 @@
+//! Plays the step of a lesson with the controls of the player.
+
+use crate::model::actions::timeline::go_to;
+use crate::model::actions::timeline::jump;
+use crate::model::actions::timeline::show_replay;
+use crate::model::context::lesson_step::StepFilm;
+use crate::model::context::{Context, Navigation};
+
+impl Context {
+    /// Returns the film of the step that the screen shows, if it can play.
+    pub(crate) fn film(&self) -> Option<&StepFilm> {
+        let film = self.timeline.film.as_deref()?;
+        (self.timeline.is_in_lesson() && self.has_real_time() && !film.is_empty()).then_some(film)
+    }
+
+    /// Whether the screen shows a step of a lesson before its end, playing or paused.
+    pub(crate) fn is_within_film(&self) -> bool {
+        self.film().is_some_and(|film| !film.has_ended())
+    }
+
+    pub(crate) fn is_film_playing(&self) -> bool {
+        self.playback.on && self.is_within_film()
+    }
+}
+
+/// Plays a step that the user has just reached.
+pub(crate) fn introduce_step(cx: &mut Context) {
+    if !cx.settings.reduces_motion {
+        play_film(cx);
+    }
+}
+
+/// Goes on after a pause, or plays the step again.
+pub(super) fn play_film(cx: &mut Context) {
+    let Some(film) = cx.film() else { return };
+    if film.has_ended() {
+        if jump(cx, cx.timeline.position().0, film.start).is_err() {
+            return;
+        }
+        cx.timeline.film.iter_mut().for_each(|film| film.now = 0.0);
+    }
+    cx.feedback.clear_message();
+    cx.playback.on = true;
+    cx.playback.last = cx.clock;
+}
+
+/// Takes the steps that are due.
+pub(crate) fn run_film(cx: &mut Context) {
+    if !cx.is_film_playing() {
+        return;
+    }
+    let Some((film, now)) = cx.timeline.film.as_mut().zip(cx.clock) else { return };
+    let elapsed = now.saturating_sub(cx.playback.last.replace(now).unwrap_or(now));
+    film.advance(elapsed.mul_f64(cx.playback.factor()));
+    let due = film.position();
+    let has_ended = film.has_ended();
+    let (branch, at) = cx.timeline.position();
+    if has_ended || (at + 1..=due).any(|next| go_to(cx, branch, next).is_err()) {
+        return finish_film(cx);
+    }
+    if due > at {
+        cx.navigate(Navigation::LastStep);
+    }
+    // The messages of the last step still travel.
+    cx.playback.on = true;
+    cx.feedback.revision += 1;
+}
+
+/// Shows the result of the step at once.
+pub(crate) fn finish_film(cx: &mut Context) {
+    let Some((film, (branch, end))) = cx.timeline.film.as_mut().zip(cx.timeline.lesson) else {
+        return;
+    };
+    film.now = f64::INFINITY;
+    let result = film.result.clone();
+    let subject = film.subject();
+    show_replay(cx, branch, end, result);
+    if cx.selection.follow {
+        cx.selection.instance = subject.or(cx.selection.instance);
+    }
+    cx.navigate(Navigation::LastStep);
+}

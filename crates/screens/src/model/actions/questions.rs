@@ -1,0 +1,95 @@
+//! Questions about the selection, and their answers: the selected question and the selected clause.
+
+use crate::command::pane_key::Movement;
+use crate::model::context::questions::{QuestionSelection, SelectedSubject};
+use crate::model::context::{Context, Navigation, Severity};
+use epaxos_core::explain::answer::Answer;
+use epaxos_core::explain::explain;
+use epaxos_core::explain::question::{About, Question};
+
+impl Context {
+    /// Returns the available questions: the typed one first, then the suggested ones.
+    pub(crate) fn suggested_questions(&self) -> Vec<Question> {
+        let subject = SelectedSubject::of(&self.selection, self.view());
+        let message = subject.message.map(About::Message);
+        let entry = subject.entry.map(About::Entry);
+        let about = |about| Question { about, observer: None };
+        // For a delivered message, the question about the delivery comes first. For one in flight,
+        // only the question about the message exists.
+        let first = [entry, message].into_iter().flatten().map(about);
+        let lagging = Question::of_a_lagging_replica(self.view());
+        let instance = subject.instance.into_iter();
+        let instance = instance.flat_map(|id| Question::all(self.view(), id, subject.observer));
+        let mut questions: Vec<Question> = Vec::new();
+        for question in self.questions.typed.into_iter().chain(first).chain(lagging).chain(instance)
+        {
+            if !questions.contains(&question) {
+                questions.push(question);
+            }
+        }
+        questions
+    }
+
+    /// Returns the index of the selected question, the number of questions, and the answer.
+    pub fn answer(&self) -> Option<(usize, usize, Answer)> {
+        let questions = self.suggested_questions();
+        let question = questions.get(self.questions.question)?;
+        Some((self.questions.question, questions.len(), explain(self.view(), question)))
+    }
+
+    /// Returns the question and its answer as text.
+    pub fn answer_text(&self) -> Option<String> {
+        let (.., answer) = self.answer()?;
+        Some(format!("{} {}", answer.question, answer.paragraph()))
+    }
+}
+
+/// Resets the questions if another item is selected.
+pub(crate) fn sync_questions(cx: &mut Context) {
+    let subject = Some(SelectedSubject::of(&cx.selection, cx.view()));
+    let is_open = cx.questions.is_open;
+    let keeps_typed = is_open && cx.questions.typed.is_some();
+    if cx.questions.subject != subject && !keeps_typed {
+        cx.questions = QuestionSelection { is_open, subject, ..QuestionSelection::default() };
+    }
+    let count = cx.suggested_questions().len();
+    cx.questions.question = cx.questions.question.min(count.saturating_sub(1));
+}
+
+/// Shows the answer to a typed question.
+pub(crate) fn show_question(cx: &mut Context, question: Question) {
+    sync_questions(cx);
+    cx.questions.typed = Some(question);
+    cx.questions.question = 0;
+    cx.questions.clause = 0;
+    cx.navigate(Navigation::Answer);
+}
+
+/// Moves to another clause, or to another question.
+pub(crate) fn move_in_answer(cx: &mut Context, to: Movement) {
+    let Some((question, questions, answer)) = cx.answer() else { return };
+    let last = answer.clauses.len().saturating_sub(1);
+    match to {
+        Movement::Left | Movement::Right => {
+            let by = to.by(1);
+            cx.questions.question =
+                question.saturating_add_signed(by).min(questions.saturating_sub(1));
+            cx.questions.clause = 0;
+        }
+        _ => {
+            let clause = cx.questions.clause.min(last);
+            cx.questions.clause = clause.saturating_add_signed(to.by(last.max(1))).min(last);
+        }
+    }
+}
+
+/// Goes to the evidence for the selected clause.
+pub(crate) fn follow_link(cx: &mut Context) {
+    let Some((.., answer)) = cx.answer() else { return };
+    let last = answer.clauses.len().saturating_sub(1);
+    let clause = answer.clauses.get(cx.questions.clause.min(last));
+    match clause.and_then(|clause| clause.link) {
+        Some(link) => cx.navigate(Navigation::Link(link)),
+        None => cx.notify("this clause has no link", Severity::Plain),
+    }
+}

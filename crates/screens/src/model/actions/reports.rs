@@ -1,0 +1,185 @@
+//! Processes the reports of a cluster, live or simulated, and tells the user what they mean.
+
+use crate::model::actions::subject::follow_proposal;
+use crate::model::context::answers::ONE_LINE;
+use crate::model::context::notice::AnswerNotice;
+use crate::model::context::notice::Notice;
+use crate::model::context::observed::{Observed, Origin};
+use crate::model::context::outage::Outage;
+use crate::model::context::requests::Pending;
+use crate::model::context::{Context, Navigation, Severity};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::proposals::Answer;
+use epaxos_core::control::request::Report;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::cluster_event::Effect;
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_core::observe::log::instance_of;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::command::Outcome;
+use epaxos_protocol::event::Event;
+
+/// Processes the new reports of the displayed replay.
+pub(super) fn follow_replay(cx: &mut Context, origin: Origin) {
+    let Some(replay) = &mut cx.timeline.replay else { return };
+    if origin == Origin::Branch {
+        replay.at = replay.cluster.view().log.len();
+    }
+    for report in replay.cluster.take_reports() {
+        on_report(cx, origin, report);
+    }
+}
+
+/// Returns the command that an output ends. Keeps a preview, and shows an output without a command.
+pub(super) fn take_pending(
+    cx: &mut Context,
+    origin: Origin,
+    request: u64,
+    output: &ScriptResult,
+) -> Option<Pending> {
+    let Observed { requests, .. } = cx.timeline.observed_mut(origin)?;
+    if requests.preview.take(request, output) {
+        return None;
+    }
+    let pending = requests.pending.remove(&request);
+    if pending.is_none() {
+        cx.show_result(String::new(), output.clone());
+    }
+    pending
+}
+
+/// Processes a report that is no output.
+pub(super) fn on_report(cx: &mut Context, origin: Origin, report: Report) {
+    let is_shown = origin != Origin::Live || cx.showing().is_live();
+    if let Report::Event(event) = &report {
+        let live = &cx.timeline.live_or_shown().view;
+        if origin == Origin::Live && cx.is_elsewhere() && begins_process(event, live) {
+            cx.timeline.expect_new_clock();
+        }
+        if is_shown {
+            follow_event(cx, event);
+        }
+    }
+    // The numbers in the header change without the view.
+    cx.feedback.revision += u64::from(matches!(report, Report::Progress { .. }));
+    let last_hit = cx.view().breakpoint_hit.clone();
+    let answer = cx.timeline.apply(origin, report);
+    // The user knows what the recorded steps have led to.
+    if origin == Origin::Past {
+        return;
+    }
+    if is_shown {
+        report_violation(cx);
+        if cx.view().breakpoint_hit != last_hit {
+            report_breakpoint(cx);
+        }
+    }
+    if let Some(answer) = answer {
+        show_answer(cx, &answer, origin);
+    }
+}
+
+/// Reports a new violation. At the first one, opens the Checks screen.
+pub(super) fn report_violation(cx: &mut Context) {
+    let Some((index, violation)) = cx.timeline.shown_mut().checks.next_unreported() else {
+        return;
+    };
+    // The page of a challenge explains its violation.
+    if cx.challenge_in_force().is_some() {
+        return;
+    }
+    cx.notify(format!("#{}: {violation}", violation.at.saturating_sub(1)), Severity::Bad);
+    if index == 0 {
+        cx.navigate(Navigation::Checks(violation.property));
+    }
+    cx.feedback.revision += 1;
+}
+
+/// Reports the breakpoint hit, and selects its instance and its event.
+pub(super) fn report_breakpoint(cx: &mut Context) {
+    let Some(hit) = cx.view().breakpoint_hit.clone() else { return };
+    cx.playback.on = false;
+    cx.derived.subject.is_held = false;
+    cx.tell(Notice::Breakpoint(hit.to_string()));
+    cx.timeline.stopped = Some(hit.clone());
+    let instance = cx.view().log.get(hit.entry).and_then(|entry| instance_of(entry));
+    if let Some(instance) = instance.or(cx.selection.instance) {
+        cx.selection.select_for_program(instance);
+    }
+    cx.navigate(Navigation::Event(hit.entry));
+}
+
+/// Selects the new instance of a displayed step if the selection follows. Reports a panic of a replica.
+fn follow_event(cx: &mut Context, event: &ClusterEvent) {
+    let ClusterEvent::Step(step) = event else { return };
+    if let StepInput::Panic(sentence) = &step.input {
+        cx.notify(format!("{} has failed: {sentence}", step.replica), Severity::Bad);
+    }
+    let events = || step.effects.iter().filter_map(Effect::event);
+    // The start of an epoch proposes the commands that have waited for it.
+    if !matches!(step.input, StepInput::Propose(_))
+        && !events().any(|event| matches!(event, Event::Change(_)))
+    {
+        return;
+    }
+    for event in events() {
+        if let Event::Proposed { instance, commands, .. } = event {
+            follow_proposal(cx, *instance, commands);
+        }
+    }
+}
+
+/// Tells the answer to a proposal.
+fn show_answer(cx: &mut Context, answer: &Answer, origin: Origin) {
+    let is_simulated = origin != Origin::Live;
+    let name = answer.proposal.operation.to_string();
+    // A long value must not push the result off the screen.
+    let name =
+        if cx.front_end().has_screen() { crate::cells::text::cut(&name, ONE_LINE) } else { name };
+    // A lesson has no live cluster that the user could mistake for the source.
+    let remark = if is_simulated && !cx.kind.is_course() { " (simulated)" } else { "" };
+    let result = match &answer.result {
+        Ok(outcome @ Outcome::Unknown) => {
+            Err(format!("{name} = {outcome}: an earlier attempt may have taken effect{remark}"))
+        }
+        Ok(outcome) => Ok(outcome.clone()),
+        Err(error) => {
+            // A process may end before the monitor hears of its last proposal.
+            let error = if answer.proposal.instance.is_some() || cx.is_elsewhere() {
+                format!("{name}: outcome unknown, it may still be executed: {error}{remark}")
+            } else {
+                format!("{name} failed: {error}{remark}")
+            };
+            if let Some(Observed { requests, view, .. }) = cx.timeline.observed_mut(origin) {
+                requests.outage = Some(Outage::of_answer(&error, view));
+                requests.doubt(answer, name.clone());
+            }
+            Err(error)
+        }
+    };
+    let source = is_simulated.then_some(cx.timeline.switches);
+    cx.feedback.answered += 1;
+    cx.tell(Notice::Answer(AnswerNotice { name, result, source, remark }));
+}
+
+/// Says what has become of the commands of the displayed cluster whose outcome was unknown.
+pub(crate) fn report_fates(cx: &mut Context) {
+    for doubt in std::mem::take(&mut cx.timeline.shown_mut().requests.doubts) {
+        let Some(fate) = doubt.fate(cx.view()) else {
+            cx.timeline.shown_mut().requests.doubts.push_back(doubt);
+            continue;
+        };
+        // A later answer would bring the error back.
+        cx.feedback.answers.withdraw_error(&doubt.name);
+        cx.feedback.answers.remember(cx.timeline.shown_source(), fate.clone());
+        cx.notify(fate, Severity::Plain);
+    }
+}
+
+/// Whether an event may be the first step that a view gets from a process.
+fn begins_process(event: &ClusterEvent, view: &View) -> bool {
+    let ClusterEvent::Step(step) = event else { return false };
+    matches!(step.input, StepInput::Show(_) | StepInput::Load(_))
+        || view.replicas.get(step.replica.index()).is_none_or(|replica| replica.steps == 0)
+}

@@ -1,0 +1,160 @@
+//! The command `until`: runs the live cluster or a branch until it reaches a goal.
+
+use std::time::Duration;
+
+use crate::model::actions::consent::has_consent_to;
+use crate::model::actions::jobs::end_until;
+use crate::model::actions::playback::mark_step_start;
+use crate::model::actions::replaying::continue_advance;
+use crate::model::actions::requests::request_live;
+use crate::model::actions::schedule_search::already_met;
+use crate::model::context::jobs::BranchAdvance;
+use crate::model::context::jobs::Job;
+use crate::model::context::run_until::RunUntil;
+use crate::model::context::{Context, Severity};
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::script::command::{ScriptCommand, StepCount};
+use epaxos_core::script::words::time_word;
+use epaxos_core::timeline::goal::Goal;
+
+/// Executes `until`.
+pub(crate) fn execute_until(cx: &mut Context, goal: Goal) {
+    if let Some(message) = already_met(&goal, cx.view(), cx.checks()) {
+        cx.notify(message, Severity::Plain);
+        return;
+    }
+    if !cx.showing().is_live() {
+        cx.derived.subject.is_held = false;
+        continue_advance(
+            cx,
+            BranchAdvance {
+                title: format!("until {goal}"),
+                output: Vec::new(),
+                answered_before: cx.feedback.answered,
+                goal: Some(goal),
+                delayed: true,
+                deadline: None,
+            },
+        );
+        return;
+    }
+    start_until(cx, goal);
+}
+
+/// Runs the live cluster. Sets a breakpoint if one can express the goal; otherwise the screen
+/// checks each new entry.
+fn start_until(cx: &mut Context, goal: Goal) {
+    // The run ends with a pause.
+    if !has_consent_to(cx, &ScriptCommand::Pause) {
+        return;
+    }
+    end_until(cx);
+    let mut unbreak = None;
+    if let Some(query) = goal.breakpoint() {
+        let is_own = !cx.view().conditions.breakpoints.contains(&query);
+        unbreak = is_own.then(|| ScriptCommand::Unbreak(query.clone()));
+        request_live(cx, ScriptCommand::Break(query));
+    }
+    cx.notify(format!("running until {goal}"), Severity::Plain);
+    mark_step_start(cx, &ScriptCommand::Step(StepCount::All));
+    // A breakpoint stops the cluster at the exact entry. Without one, the screen checks after each step.
+    let count = if goal.is_breakpoint() { StepCount::All } else { StepCount::Some(1) };
+    let is_paused = cx.view().conditions.paused;
+    let step = if is_paused { request_live(cx, ScriptCommand::Step(count)) } else { None };
+    cx.jobs.start(Job::Until(RunUntil {
+        goal,
+        unbreak,
+        last_hit: cx.view().breakpoint_hit.clone(),
+        checked: cx.view().log.len(),
+        violations: cx.checks().violations().len(),
+        step,
+        idle_at: None,
+    }));
+}
+
+/// Ends a run that has taken too long for a front end in which nobody can cancel it.
+pub(crate) fn give_up_goal(cx: &mut Context, waited: Duration) {
+    let Some(until) = cx.jobs.until() else { return };
+    let message = format!("{} was not reached within {}", until.goal, time_word(waited));
+    end_until(cx);
+    cx.notify(message, Severity::Bad);
+}
+
+/// Checks the new log entries of the live cluster for the goal.
+pub(super) fn check_until(cx: &mut Context) {
+    let Some(until) = cx.jobs.until().cloned() else { return };
+    let view = &cx.timeline.live_or_shown().view;
+    let checks = &cx.timeline.live_or_shown().checks;
+    if view.breakpoint_hit != until.last_hit {
+        return end_until(cx);
+    }
+    let (len, violations) = (view.log.len(), checks.violations().len());
+    let paused = view.conditions.paused;
+    if len == until.checked || until.goal.is_breakpoint() {
+        return;
+    }
+    let met_at = if until.goal.is_violation() {
+        let new = checks.violations().get(until.violations);
+        new.map(|violation| violation.at.saturating_sub(1))
+    } else if until.goal.violation && violations <= until.violations {
+        None
+    } else {
+        until.goal.already(view).filter(|at| *at >= until.checked)
+    };
+    if let Some(now) = cx.jobs.until_mut() {
+        now.checked = len;
+    }
+    let Some(at) = met_at else { return };
+    end_until(cx);
+    if !paused {
+        request_live(cx, ScriptCommand::Pause);
+    }
+    // This message follows the answers in the same reports.
+    cx.feedback.last = Some(format!("{} at #{at}", until.goal));
+}
+
+/// Processes the result of a step request of the run. Returns false if the request has another
+/// origin or the run has ended.
+pub(super) fn continue_until(cx: &mut Context, request: u64, output: &ScriptResult) -> bool {
+    let Some(until) = cx.jobs.until_mut().filter(|until| until.step == Some(request)) else {
+        return false;
+    };
+    until.step = None;
+    let (goal, stepped) = (until.goal.clone(), !until.goal.is_breakpoint() && output.is_ok());
+    check_until(cx);
+    if cx.jobs.until().is_none() {
+        return false;
+    }
+    if stepped {
+        let step = request_live(cx, ScriptCommand::Step(StepCount::Some(1)));
+        if let Some(until) = cx.jobs.until_mut() {
+            until.step = step;
+        }
+    } else {
+        end_until(cx);
+        let message = format!("{goal} was not reached, and no message is left to deliver");
+        cx.notify(message, Severity::Bad);
+    }
+    true
+}
+
+/// Ends the run if the cluster is idle without reaching the goal: no message can move, no timer,
+/// command or load is pending, and the last tick found the same.
+pub(crate) fn check_until_idle(cx: &mut Context) {
+    let Some(until) = cx.jobs.until() else { return };
+    let view = &cx.timeline.live_or_shown().view;
+    let held_by_rule = |held: Option<HeldBy>| held == Some(HeldBy::Rule);
+    let can_move = view.in_flight.iter().any(|flight| !held_by_rule(flight.held))
+        || view.replicas.iter().any(|replica| replica.up && replica.timer.is_some())
+        || view.load.is_some();
+    let is_idle = !view.conditions.paused && !can_move && cx.timeline.is_idle();
+    let idle_at = is_idle.then(|| view.log.len());
+    let goal = (idle_at.is_some() && until.idle_at == idle_at).then(|| until.goal.to_string());
+    if let Some(until) = cx.jobs.until_mut() {
+        until.idle_at = idle_at;
+    }
+    let Some(goal) = goal else { return };
+    end_until(cx);
+    cx.notify(format!("{goal} was not reached, and the cluster is idle"), Severity::Bad);
+}

@@ -1,0 +1,116 @@
+//! Searches for a schedule from the displayed position.
+
+use crate::command::action::Action;
+use crate::model::actions::jobs::seek_first;
+use crate::model::actions::jobs::start_task;
+use crate::model::actions::timeline::go_to;
+use crate::model::context::checks::Checks;
+use crate::model::context::jobs::SearchStart;
+use crate::model::context::task::Work;
+use crate::model::context::{Context, Severity};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
+use epaxos_protocol::rules::removed::RemovedRule;
+
+/// Starts the search for a schedule that reaches a goal.
+pub(crate) fn start_search(cx: &mut Context, goal: Goal) -> Result<(), String> {
+    cx.timeline.run_tree.check_reproducible()?;
+    if RemovedRule::of(cx.view().config.options.rules).is_some() {
+        return Err("find cannot search a run with a rule off".to_owned());
+    }
+    if let Some(search) = cx.jobs.search() {
+        return Err(format!("a search for {} is still running; cancel stops it", search.goal));
+    }
+    let from = cx.timeline.position();
+    let (branch, at) = from;
+    let is_live = cx.showing().is_live();
+    if is_live && let Some(ended) = cx.timeline.run_tree.main().ended {
+        return Err(format!("a search cannot start here: {ended}"));
+    }
+    if let Some(message) = already_met(&goal, cx.view(), cx.checks()) {
+        cx.notify(message, Severity::Plain);
+        return Ok(());
+    }
+    if seek_first(cx, branch, at, Action::Find(goal.clone())) {
+        return Ok(());
+    }
+    let as_text = as_text(&goal);
+    cx.notify(with_advice(format!("searching for {goal}{as_text}"), &goal), Severity::Plain);
+    let cluster = cx.timeline.run_tree.at(branch, at).map_err(|error| error.to_string())?;
+    let work = Work::Search(Box::new(ScheduleSearch::new(&cluster, goal.clone())));
+    start_task(
+        cx,
+        format!("searching for {goal}"),
+        work,
+        Some(SearchStart { goal, from, is_live }),
+    );
+    Ok(())
+}
+
+/// Creates a branch with the result, and shows it unless that would disturb the user.
+pub(super) fn show_search_result(cx: &mut Context, search: SearchStart, outcome: SearchOutcome) {
+    let is_live = cx.showing().is_live();
+    let moved = cx.timeline.position() != search.from || is_live != search.is_live;
+    let disturbs = cx.surface.is_user_busy || moved;
+    let SearchStart { goal, from: (from, at), .. } = search;
+    let SearchOutcome::Run { steps, shortest, wrong } = outcome else {
+        let message = format!("no schedule found for {goal}: the search has reached its limit");
+        return cx.notify(with_advice(message, &goal), Severity::Bad);
+    };
+    let conditions = match cx.timeline.run_tree.at(from, at) {
+        Ok(cluster) => cluster.view().conditions.clone(),
+        Err(error) => return cx.notify(error.to_string(), Severity::Bad),
+    };
+    let count = steps.len();
+    let run_tree = &mut cx.timeline.run_tree;
+    let branch = match run_tree.branch(from, at, &conditions, None) {
+        Ok(branch) => branch,
+        Err(sentence) => return cx.notify(sentence, Severity::Bad),
+    };
+    for step in steps {
+        run_tree.add_step(branch, step);
+    }
+    let name = run_tree.get(branch).map(|it| it.name.clone()).unwrap_or_default();
+    if !disturbs && let Err(sentence) = go_to(cx, branch, u64::MAX) {
+        return cx.notify(sentence, Severity::Bad);
+    }
+    let steps = counted(count, "step");
+    let how = shortest.map_or_else(String::new, |among| format!(", and {among}"));
+    let opens =
+        if disturbs { format!("switch {name} shows it") } else { format!("this is {name}") };
+    let violation = wrong.map(|violation| format!("; {violation}")).unwrap_or_default();
+    cx.notify(format!("{goal}: found in {steps}{how}; {opens}{violation}"), Severity::Good);
+}
+
+/// Returns a message if a run has already reached a goal.
+pub(super) fn already_met(goal: &Goal, view: &View, checks: &Checks) -> Option<String> {
+    let at = match checks.violations().first() {
+        None if goal.violation => return None,
+        Some(violation) if goal.is_violation() => violation.at.saturating_sub(1),
+        _ => goal.already(view)?,
+    };
+    // Only a goal about events can be reached again. An instance never returns to an earlier phase.
+    let advice = goal
+        .is_breakpoint()
+        .then(|| format!("; to search from here, add since=#{}", view.log.len()));
+    Some(format!("{goal}: already true at #{at}{}", advice.unwrap_or_default()))
+}
+
+/// Explains which words of the goal are searched as text, because they have no other meaning.
+fn as_text(goal: &Goal) -> String {
+    let words: Vec<String> = goal.words.iter().map(|word| format!("\"{word}\"")).collect();
+    match words.as_slice() {
+        [] => String::new(),
+        words => format!(", with {} in the lines of the trace", words.join(" and ")),
+    }
+}
+
+fn with_advice(message: String, goal: &Goal) -> String {
+    match goal.advice() {
+        Some(advice) => format!("{message}; {advice}"),
+        None => message,
+    }
+}

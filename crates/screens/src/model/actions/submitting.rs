@@ -1,0 +1,66 @@
+//! Executes a script command on the displayed cluster, whichever that is.
+
+use crate::model::actions::branch_execution::execute_on_branch;
+use crate::model::actions::consent::has_consent_to;
+use crate::model::actions::jobs::end_until;
+use crate::model::actions::playback::mark_step_start;
+use crate::model::actions::requests::order_of;
+use crate::model::actions::requests::send_request;
+use crate::model::context::Context;
+use crate::model::context::Severity;
+use crate::model::context::observed::Origin;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::script::command::MessageSelector;
+use epaxos_core::script::command::ScriptCommand;
+use epaxos_protocol::time::Time;
+
+/// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
+/// a branch. Panes need not know which one is displayed.
+pub(crate) fn submit(cx: &mut Context, command: ScriptCommand) {
+    if !has_consent_to(cx, &command) {
+        return;
+    }
+    cx.feedback.submitted.push(command.clone());
+    cx.derived.watching.mark_seen();
+    // The changes arrive between commands too, so the monitor derives them from its own view. Without a screen, the live
+    // cluster prints them.
+    if let ScriptCommand::Watch(request) = &command
+        && (cx.front_end().has_screen() || !cx.showing().is_live())
+    {
+        let output =
+            cx.derived.watching.perform(request.clone(), cx.timeline.view(), cx.selection.target);
+        return cx.show_result(command.to_string(), output);
+    }
+    mark_step_start(cx, &command);
+    cx.derived.subject.awaits_proposal |= command.proposes();
+    let ends_live_load = matches!(command, ScriptCommand::Load(None))
+        && cx.view().load.is_none()
+        && cx.timeline.live_or_shown().view.load.is_some();
+    if ends_live_load {
+        cx.notify("the load of the live cluster is off", Severity::Plain);
+    } else if !cx.showing().is_live() {
+        let result = execute_on_branch(cx, &command);
+        return cx.notify_error(result);
+    }
+    if let ScriptCommand::Clock { replica, time } = command {
+        cx.derived.timers.set_forward(replica, Time::default() + time);
+    }
+    match command {
+        ScriptCommand::Run => end_until(cx),
+        // The command itself removes the breakpoint of `until`.
+        ScriptCommand::Unbreak(_) => drop(cx.jobs.take_until()),
+        _ => {}
+    }
+    send_request(cx, Origin::Live, order_of(cx, command));
+}
+
+/// Delivers a message, or fires a timer.
+pub(crate) fn trigger(cx: &mut Context, input: PendingInput) {
+    submit(
+        cx,
+        match input {
+            PendingInput::Deliver(id) => ScriptCommand::Deliver(MessageSelector::Id(id)),
+            PendingInput::Wake(replica) => ScriptCommand::Wake { replica },
+        },
+    );
+}

@@ -1,0 +1,313 @@
+//! The state that all panes share: the displayed cluster, the selection and the settings. Panes read
+//! it to draw themselves, and act through it: on the cluster, on the displayed time, and on the
+//! screen.
+//!
+//! This module knows no pane, no key and no terminal. It returns all actions outside the screen as
+//! [`UiEffect`](crate::model::effect::UiEffect)s, and requests to the screen as `Navigation`.
+//!
+//! The files of `context/` have the parts of the state, and do not know the whole. The methods that
+//! change several parts are in `context/actions/`.
+
+pub mod checks;
+mod digests;
+pub mod faults;
+mod held;
+pub(crate) mod jobs;
+pub(crate) mod neighbourhood;
+mod playback;
+pub(crate) mod preview;
+pub(crate) mod questions;
+pub(crate) mod requests;
+pub(crate) mod run_kind;
+pub(crate) mod run_until;
+pub(crate) mod selection;
+pub(crate) mod task;
+pub(crate) mod timeline;
+
+mod addressees;
+pub(crate) mod answers;
+pub(crate) mod challenge;
+mod chart_clock;
+pub(crate) mod course;
+pub(crate) mod demo;
+mod derived;
+mod doubts;
+pub(crate) mod failed_test;
+pub(crate) mod feedback;
+pub(crate) mod following;
+pub(crate) mod key_route;
+pub(crate) mod lesson_step;
+pub(crate) mod notice;
+pub(crate) mod observed;
+mod offers;
+pub(crate) mod outage;
+mod picture_clock;
+pub(crate) mod player;
+mod progress;
+pub(crate) mod reach;
+pub(crate) mod replay;
+mod settings;
+pub(crate) mod showing;
+pub(crate) mod subject;
+mod surface;
+pub(crate) mod timers;
+mod waits;
+mod watching;
+
+use std::time::Duration;
+
+use crate::cells::theme::Theme;
+use crate::command::action::Action;
+use crate::command::front_end::FrontEnd;
+use crate::command::keys::KeyContext;
+use crate::model::context::checks::Checks;
+use crate::model::context::course::Course;
+use crate::model::context::course::active::ActiveLesson;
+use crate::model::context::demo::Demo;
+use crate::model::context::derived::Derived;
+use crate::model::context::failed_test::FailedTest;
+use crate::model::context::jobs::Jobs;
+use crate::model::context::notice::Notice;
+use crate::model::context::playback::Playback;
+use crate::model::context::player::Ahead;
+use crate::model::context::questions::QuestionSelection;
+use crate::model::context::requests::PendingCommands;
+use crate::model::context::selection::Selection;
+use crate::model::context::showing::Showing;
+use crate::model::context::surface::Surface;
+use crate::model::context::timeline::Timeline;
+use crate::model::context::waits::Waits;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::id::ReplicaId;
+
+pub use crate::model::context::feedback::Feedback;
+pub(crate) use crate::model::context::feedback::Navigation;
+pub use crate::model::context::notice::Severity;
+pub use crate::model::context::run_kind::{Hosting, RunKind};
+pub use crate::model::context::settings::{LessonProgress, MonitorSettings};
+
+/// The shared state.
+pub struct Context {
+    /// What the run is.
+    pub kind: RunKind,
+    /// The run, its branches, and the displayed position.
+    pub timeline: Timeline,
+    /// The selection that several panes show.
+    pub selection: Selection,
+    /// The selected question about the selection.
+    pub questions: QuestionSelection,
+    /// The user's settings.
+    pub settings: MonitorSettings,
+    /// Messages to the user, and actions outside the panes.
+    pub feedback: Feedback,
+    /// Background work on the run.
+    pub(crate) jobs: Jobs,
+    /// The automatic playback.
+    pub playback: Playback,
+    /// What several panes derive from the displayed cluster.
+    pub derived: Derived,
+    /// What the screen tells about itself.
+    pub surface: Surface,
+    /// The time since the start, as of the present event. Without it, nothing moves.
+    pub clock: Option<Duration>,
+    /// The demo, while it runs.
+    pub(crate) demo: Option<Demo>,
+    pub(crate) course: Course,
+    /// The test that the displayed run has failed.
+    pub(crate) failed_test: Option<FailedTest>,
+    /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
+    pub(crate) way_back: Option<RunKind>,
+}
+
+impl Context {
+    /// Creates the state for a cluster without events.
+    pub(crate) fn new(kind: RunKind, config: ClusterConfig, settings: MonitorSettings) -> Self {
+        Self {
+            kind,
+            timeline: Timeline::new(config),
+            selection: Selection::default(),
+            questions: QuestionSelection::default(),
+            settings,
+            feedback: Feedback::default(),
+            jobs: Jobs::default(),
+            playback: Playback::default(),
+            derived: Derived::default(),
+            surface: Surface::default(),
+            clock: None,
+            demo: None,
+            course: Course::default(),
+            failed_test: None,
+            way_back: None,
+        }
+    }
+
+    /// Returns the displayed cluster: the live one, or a replay.
+    pub fn view(&self) -> &View {
+        self.timeline.view()
+    }
+
+    /// Like [`Self::view`], for a test of a state that no short run reaches.
+    pub fn view_mut(&mut self) -> &mut View {
+        &mut self.timeline.shown_mut().view
+    }
+
+    /// Returns the checks of the displayed cluster.
+    pub fn checks(&self) -> &Checks {
+        &self.timeline.shown().checks
+    }
+
+    /// Returns the commands on their way to the displayed cluster.
+    pub fn requests(&self) -> &PendingCommands {
+        &self.timeline.shown().requests
+    }
+
+    pub(crate) fn front_end(&self) -> FrontEnd {
+        self.settings.front_end
+    }
+
+    /// Returns what the screen shows. All that differs between the present, the past, branches, lessons and
+    /// challenges follows from this one value.
+    pub(crate) fn showing(&self) -> Showing {
+        let Some(replay) = &self.timeline.replay else {
+            return if self.demo.is_some() { Showing::Demo } else { Showing::Live };
+        };
+        match &self.course.challenge {
+            Some(active) if active.shows_own_moves() => Showing::Challenge,
+            Some(_) => Showing::Solution,
+            None if self.timeline.is_in_lesson() => Showing::Lesson(self.timeline.quiz),
+            None if replay.branch != BranchId::MAIN => Showing::Branch,
+            None if self.timeline.is_live() => Showing::Past,
+            None if self.kind.is_course() && self.timeline.branch().is_empty() => Showing::Lessons,
+            None => Showing::Recording,
+        }
+    }
+
+    /// Returns what the displayed cluster waits for.
+    pub(crate) fn waits(&self) -> Waits<'_> {
+        Waits {
+            view: self.view(),
+            timers: &self.derived.timers,
+            is_own: !self.showing().is_live() || !self.is_elsewhere(),
+            // In a lesson or a challenge, a countdown would give the answer away.
+            is_shown: self.has_real_time() && self.ahead() == Ahead::Time,
+            is_running: !self.stands_still(),
+        }
+    }
+
+    /// Returns a number that changes with everything visible.
+    pub fn version(&self) -> (u64, u64) {
+        (self.feedback.revision, self.view().version)
+    }
+
+    /// Returns the colour theme.
+    pub fn theme(&self) -> Theme {
+        self.settings.theme
+    }
+
+    /// Returns the first key of a command in a context as text, or an empty string.
+    pub(crate) fn key(&self, context: KeyContext, action: impl Into<Action>) -> String {
+        self.settings.keys.key(context, &action.into())
+    }
+
+    /// Returns the number of replicas, with joining and removed ones.
+    pub(crate) fn replicas(&self) -> usize {
+        self.view().replicas.len()
+    }
+
+    /// Returns the replica with the highest ID. Another position of the run may have fewer replicas.
+    pub(crate) fn last_replica(&self) -> ReplicaId {
+        ReplicaId::from_index(self.replicas() - 1)
+    }
+
+    /// Whether the demo runs.
+    pub fn is_in_demo(&self) -> bool {
+        self.demo.is_some()
+    }
+
+    /// Whether the displayed cluster refuses all changes.
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.kind == RunKind::ReadOnly && self.showing().is_live()
+    }
+
+    /// Whether the live cluster runs in other processes.
+    pub(crate) fn is_elsewhere(&self) -> bool {
+        self.kind.is_attached() || self.view().config.external
+    }
+
+    /// Whether the screen lists the messages that wait for the user. The list would replace a paused story.
+    pub(crate) fn is_holding(&self) -> bool {
+        let flights = &self.view().in_flight;
+        if self.is_frozen() && self.running_story().is_some() {
+            return flights.held().any(|flight| flight.held == Some(HeldBy::Rule));
+        }
+        self.view().conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
+    }
+
+    /// Gives a notice to the user: on the screen, or to the printer of a front end without one.
+    pub(crate) fn tell(&mut self, notice: Notice) {
+        if self.front_end().has_screen() {
+            self.feedback.show(notice);
+        } else {
+            self.feedback.keep_for_printer(notice);
+        }
+    }
+
+    /// Shows a message above the prompt. It replaces the previous one.
+    pub fn notify(&mut self, text: impl Into<String>, severity: Severity) {
+        self.tell(Notice::Message(text.into(), severity));
+    }
+
+    /// Explains once why a key has no effect, if the keyboard has letters of another script and its
+    /// layout is unknown.
+    pub(crate) fn explain_keyboard(&mut self, typed: char) {
+        if typed <= LATIN_LAST || self.settings.keyboard.explained {
+            return;
+        }
+        self.settings.keyboard.explained = true;
+        let advice = "switch the keyboard to Latin letters to use the keys";
+        self.notify(format!("'{typed}' is not a key of the monitor; {advice}"), Severity::Bad);
+    }
+
+    /// Shows an error, if there is one.
+    pub(crate) fn notify_error(&mut self, result: Result<(), String>) {
+        if let Err(sentence) = result {
+            self.notify(sentence, Severity::Bad);
+        }
+    }
+
+    /// Asks the screen to show something else.
+    pub(crate) fn navigate(&mut self, to: Navigation) {
+        self.feedback.navigation.push(to);
+    }
+
+    /// Shows the result of a command: one line above the prompt, several lines in a window.
+    pub fn show_result(&mut self, title: String, output: ScriptResult) {
+        self.tell(match output {
+            Ok(lines) => Notice::Output { title, lines },
+            Err(sentence) => Notice::Failure(sentence),
+        });
+    }
+
+    /// Returns the lesson that the user takes. None while the list is open.
+    pub fn lesson(&self) -> Option<&ActiveLesson> {
+        self.course.lessons.as_ref()?.shown()
+    }
+}
+
+/// What a tick has changed.
+#[derive(Clone, Copy, Debug)]
+pub struct Ticked {
+    /// The time since the start, without that in which a pause has frozen the picture.
+    pub now: Duration,
+    /// Whether the digest of a store has changed.
+    pub stores: bool,
+    /// Whether the expensive checks have run.
+    pub checks: bool,
+}
+
+/// The last letter of the Latin scripts. Keyboards that type these also type the English letters.
+const LATIN_LAST: char = '\u{24F}';

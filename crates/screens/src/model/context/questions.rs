@@ -1,0 +1,45 @@
+//! The selected question about the selection, and the selected clause of its answer.
+
+use crate::model::context::selection::Selection;
+use epaxos_core::explain::question::Question;
+use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
+
+/// The selected question and clause.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct QuestionSelection {
+    /// The question that the user typed. It precedes the suggested ones.
+    pub(crate) typed: Option<Question>,
+    /// The index of the question.
+    pub(crate) question: usize,
+    /// The index of the clause.
+    pub clause: usize,
+    /// Whether a window shows the answer. The monitor then does not change the question.
+    pub(crate) is_open: bool,
+    /// The selected items for which the questions were suggested.
+    pub(crate) subject: Option<SelectedSubject>,
+}
+
+/// The selected items that questions are about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct SelectedSubject {
+    pub(crate) instance: Option<InstanceId>,
+    pub(crate) observer: Option<ReplicaId>,
+    pub(crate) message: Option<MessageId>,
+    pub(crate) entry: Option<EntryId>,
+}
+
+impl SelectedSubject {
+    pub(crate) fn of(selection: &Selection, view: &View) -> Self {
+        let flight = selection.flight(view);
+        let entry = selection.entry(view);
+        let message = entry.and_then(|entry| entry.step.input.message());
+        Self {
+            instance: selection.instance,
+            observer: selection.observer,
+            message: flight.map(|flight| flight.envelope.id).or(message.map(|own| own.id)),
+            entry: entry.map(|entry| entry.id),
+        }
+    }
+}

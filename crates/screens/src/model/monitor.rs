@@ -1,0 +1,220 @@
+//! The model of the monitor: its runs, and the actions on them. It knows no pane and no key. An
+//! [`App`](crate::app::App) adds a screen to it, and a [`PlainMonitor`](crate::plain::PlainMonitor) a printer.
+
+mod course;
+mod links;
+mod performing;
+mod runs;
+mod wins;
+
+use crate::command::action::Action;
+use crate::command::ids::Screen;
+use crate::model::actions::live::on_reports;
+use crate::model::actions::syncing::sync_derived;
+use crate::model::actions::syncing::tick_run;
+use crate::model::actions::tasks::finish_task;
+use crate::model::actions::timeline::go_to_and_report;
+use crate::model::actions::timeline::open_recording;
+use crate::model::context::Context;
+use crate::model::context::MonitorSettings;
+use crate::model::context::Navigation;
+use crate::model::context::RunKind;
+use crate::model::context::Severity;
+use crate::model::context::Ticked;
+use crate::model::context::failed_test::FailedTest;
+use crate::model::context::notice::Notice;
+use crate::model::context::run_kind::Role;
+use crate::model::context::task::Task;
+use crate::model::context::task::TaskResult;
+use crate::model::context::task::Ticket;
+use crate::model::effect::UiEffect;
+use crate::model::wins::Wins;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_core::timeline::tree::RunTree;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// All runs of a monitor.
+pub struct Monitor {
+    /// The displayed run.
+    pub(crate) context: Context,
+    /// The runs that wait behind it. A live cluster goes on there.
+    behind: Vec<Context>,
+    /// The action about which the monitor has just asked. Its repetition is the answer.
+    asked: Option<Action>,
+    /// The advice that follows the last message.
+    pub(crate) tips: Vec<&'static str>,
+    wins: Wins,
+    /// The wins since the last [`UiEffect::StoreWins`].
+    new_wins: Wins,
+}
+
+impl Monitor {
+    /// Creates the monitor of a cluster without events.
+    pub fn new(kind: RunKind, config: ClusterConfig, settings: MonitorSettings) -> Self {
+        Self {
+            context: Context::new(kind, config, settings),
+            behind: Vec::new(),
+            asked: None,
+            tips: Vec::new(),
+            wins: Wins::default(),
+            new_wins: Wins::default(),
+        }
+    }
+
+    /// Replaces the live cluster by a recorded run, and shows its end.
+    #[must_use]
+    pub fn with_recording(mut self, run_tree: RunTree) -> Self {
+        open_recording(&mut self.context, run_tree);
+        if !self.context.timeline.is_live() {
+            self.context.kind = RunKind::Recording;
+        }
+        self
+    }
+
+    /// Adds bookmarks to the run.
+    #[must_use]
+    pub fn with_bookmarks(mut self, bookmarks: BTreeMap<String, (BranchId, u64)>) -> Self {
+        self.context.timeline.bookmarks = bookmarks;
+        self
+    }
+
+    /// Like [`Self::with_recording`], and says what the user has opened under this name.
+    #[must_use]
+    pub fn with_opened_run(self, name: &str, run: OpenedRun) -> Self {
+        let OpenedRun { recorded, problems, at, .. } = run;
+        let steps = recorded.run_tree.main().len();
+        let mut said =
+            vec![format!("{name}: {}; p and n step back and forth", counted(steps, "step"))];
+        let severity = if problems.is_empty() { Severity::Plain } else { Severity::Bad };
+        said.extend(problems.into_iter().chain(recorded.why));
+        said.extend((!recorded.has_comparable_digests).then(|| OpenedRun::NOT_COMPARED.to_owned()));
+        let mut monitor = self.with_recording(recorded.run_tree);
+        if at < steps {
+            go_to_and_report(&mut monitor.context, BranchId::MAIN, at);
+        }
+        monitor.notify(said.join("; "), severity);
+        monitor
+    }
+
+    /// Announces that the live cluster will report a run which has failed a test.
+    #[must_use]
+    pub fn with_failed_test(mut self, test: FailedTest) -> Self {
+        self.context.failed_test = Some(test);
+        self
+    }
+
+    /// Returns the displayed run.
+    pub fn context(&self) -> &Context {
+        &self.context
+    }
+
+    /// Like [`Self::context`], for a test of a state that no short run reaches.
+    pub fn context_mut(&mut self) -> &mut Context {
+        &mut self.context
+    }
+
+    /// Returns the user's settings for changes.
+    pub fn settings_mut(&mut self) -> &mut MonitorSettings {
+        self.context.feedback.revision += 1;
+        &mut self.context.settings
+    }
+
+    /// Shows a message above the prompt.
+    pub fn notify(&mut self, text: impl Into<String>, severity: Severity) {
+        self.context.notify(text, severity);
+    }
+
+    /// Shows lines in a window.
+    pub fn show_window(&mut self, title: String, lines: Vec<String>) {
+        self.context.tell(Notice::Window { title, lines });
+    }
+
+    /// Shows all panes of a screen.
+    pub fn show_screen(&mut self, screen: Screen) {
+        self.context.navigate(Navigation::Screen(screen));
+    }
+
+    /// Shows a tip until the next command or click. A monitor without a screen prints it at its start.
+    pub fn add_tip(&mut self, tip: &'static str) {
+        self.tips.push(tip);
+        self.context.feedback.revision += 1;
+    }
+
+    /// Removes a tip that has proved unnecessary.
+    pub fn remove_tip(&mut self, tip: &str) {
+        self.tips.retain(|own| *own != tip);
+        self.context.feedback.revision += 1;
+    }
+
+    /// Sets the time since the start.
+    pub fn set_clock(&mut self, now: Duration) {
+        for cx in self.runs_mut() {
+            cx.clock = Some(now);
+        }
+    }
+
+    /// Processes reports of the user's cluster, displayed or not.
+    pub(crate) fn on_reports(&mut self, reports: Vec<Report>) {
+        if let Some(hidden) = self.behind.iter_mut().find(|cx| cx.kind.role() == Role::Home) {
+            on_reports(hidden, reports);
+            sync_derived(hidden);
+        } else if self.context.kind.role() == Role::Home {
+            on_reports(&mut self.context, reports);
+            self.context.feedback.revision += 1;
+        }
+    }
+
+    /// Processes the time in the user's cluster, if another run covers it.
+    pub(crate) fn tick_behind(&mut self, now: Duration) -> Option<(Ticked, &Context)> {
+        let hidden = self.behind.iter_mut().find(|cx| cx.kind.role() == Role::Home)?;
+        Some((tick_run(hidden, now), hidden))
+    }
+
+    /// Takes a task that the front end will [run](Task::run) on a thread. All others advance with the jobs.
+    pub fn take_task(&mut self) -> Option<Task> {
+        self.runs_mut().find_map(|cx| cx.jobs.tasks_mut().find_map(|job| job.task.take()))
+    }
+
+    /// Tells the result of such a task.
+    pub fn finish_task(&mut self, ticket: &Ticket, result: TaskResult) {
+        let has_job = |cx: &&mut Context| cx.jobs.tasks().any(|job| job.ticket.is(ticket));
+        match (self.behind.iter_mut().find(has_job), result) {
+            // The branch belongs to the run of the search. The user must hear of a file at once.
+            (Some(hidden), found @ TaskResult::Found(_)) => {
+                hidden.surface.is_user_busy = true;
+                finish_task(hidden, ticket, found);
+            }
+            (hidden, result) => {
+                if let Some(hidden) = hidden {
+                    hidden.jobs.take(|job| job.has_ticket(ticket));
+                }
+                finish_task(&mut self.context, ticket, result);
+            }
+        }
+    }
+
+    /// Returns what the front end must do.
+    pub(crate) fn take_effects(&mut self) -> Vec<UiEffect> {
+        self.keep_win();
+        // A later effect may end the program, or read the stored wins.
+        let mut effects = Vec::from_iter(self.store_new_wins());
+        for cx in self.runs_mut() {
+            let is_demo = cx.kind == RunKind::Demo;
+            effects.extend(cx.feedback.effects.drain(..).map(|effect| match effect {
+                UiEffect::Request(request) if is_demo => UiEffect::DemoRequest(request),
+                other => other,
+            }));
+        }
+        effects
+    }
+
+    /// Returns all runs, the displayed one last.
+    pub(crate) fn runs_mut(&mut self) -> impl Iterator<Item = &mut Context> {
+        self.behind.iter_mut().chain([&mut self.context])
+    }
+}

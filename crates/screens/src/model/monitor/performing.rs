@@ -1,0 +1,143 @@
+//! Parses lines, and performs the actions that need no screen.
+
+use crate::command::action::Action;
+use crate::command::action::CourseAction;
+use crate::command::glossary;
+use crate::command::glossary::Term;
+use crate::command::line;
+use crate::command::line::Line;
+use crate::command::line::without_sign;
+use crate::command::row::Row;
+use crate::command::suggestion;
+use crate::model::actions::checking::Obstacle;
+use crate::model::actions::jobs::cancel;
+use crate::model::actions::past::travel;
+use crate::model::actions::player::control_player;
+use crate::model::actions::run_until::execute_until;
+use crate::model::actions::schedule_search::start_search;
+use crate::model::actions::tasks::continue_job;
+use crate::model::actions::tasks::start_export;
+use crate::model::actions::tasks::start_rerun;
+use crate::model::actions::tasks::start_token;
+use crate::model::actions::typed::choose_target;
+use crate::model::actions::typed::execute_script;
+use crate::model::actions::typed::explain_term;
+use crate::model::actions::typed::show_help;
+use crate::model::context::Severity;
+use crate::model::effect::UiEffect;
+use crate::model::monitor::Monitor;
+use crate::model::monitor::course::follow_course;
+use crate::model::monitor::runs::quit;
+use crate::model::monitor::runs::request_demo;
+use crate::model::monitor::runs::reset;
+use epaxos_core::export::space_time::DiagramPart;
+
+impl Monitor {
+    /// Parses a line. A term of the glossary explains itself.
+    pub(crate) fn parse(&self, text: &str) -> Result<Option<Line>, String> {
+        let line = Line::parse(text).or_else(|error| {
+            let words = line::without_comment(without_sign(text));
+            match Row::named("glossary") {
+                Some(glossary) if is_term(&words) => Line::read(glossary, &words).map(Some),
+                _ => Err(error),
+            }
+        })?;
+        let settings = &self.context.settings;
+        let is_taught =
+            |name| settings.find_lesson(name).is_some() || settings.find_challenge(name).is_some();
+        match line.as_ref().map(|line| &line.action) {
+            Some(Action::Course(CourseAction::Learn(name)))
+                if !name.is_empty() && !is_taught(name) =>
+            {
+                Err(suggestion::for_lesson(name))
+            }
+            _ => Ok(line),
+        }
+    }
+
+    /// Refuses a line that names an unknown replica, or that lacks arguments and has no selection in their place.
+    pub(crate) fn check_line(&self, line: &Line, is_allowed: bool) -> Result<(), String> {
+        line.replicas.iter().try_for_each(|replica| self.context.view().check_replica(*replica))?;
+        if is_allowed || !self.context.front_end().offers(line.row) {
+            return Ok(());
+        }
+        line.missing_arguments().map_or(Ok(()), Err)
+    }
+
+    /// Performs an action, or returns why it cannot.
+    pub fn perform(&mut self, action: Action) -> Result<(), String> {
+        let is_confirmed = self.asked.take().as_ref() == Some(&action);
+        let cx = &mut self.context;
+        if let Err(Obstacle::Refused(reason)) = cx.check(&action) {
+            return Err(reason);
+        }
+        match action {
+            Action::Cluster(command) => execute_script(cx, command)?,
+            Action::Player(control) => control_player(cx, control),
+            Action::NOW if cx.kind.is_course() && cx.way_back.is_some() => self.go_home(),
+            Action::Past(action) => travel(cx, action)?,
+            Action::Course(action) => follow_course(self, action)?,
+            Action::Target(replica) => choose_target(cx, replica)?,
+            Action::Until(goal) => execute_until(cx, goal),
+            Action::Find(goal) => start_search(cx, goal)?,
+            Action::Cancel => cancel(cx)?,
+            Action::Help(name) => show_help(cx, &name)?,
+            Action::Glossary(word) => explain_term(cx, &word)?,
+            Action::Export(export) => start_export(cx, export, DiagramPart::last_steps(cx.view())),
+            Action::Token => start_token(cx),
+            Action::RunLive => start_rerun(cx),
+            Action::Share => {
+                let link = self.link()?;
+                self.context.feedback.effects.push(UiEffect::CopyLink(link));
+            }
+            Action::Demo => request_demo(self)?,
+            Action::Reset => reset(self, is_confirmed)?,
+            Action::Quit => quit(self, is_confirmed),
+            Action::Screen(_) | Action::Pane(_) | Action::Edit(_) => {
+                return Err("this command needs the screen".to_owned());
+            }
+        }
+        Ok(())
+    }
+
+    /// Does a slice of a job of the displayed run.
+    pub(crate) fn continue_job(&mut self) {
+        let waiting = continue_job(&mut self.context);
+        let result =
+            waiting.and_then(|action| action.map_or(Ok(()), |action| self.perform(action)));
+        self.context.notify_error(result);
+    }
+
+    /// Asks the user to repeat an action.
+    pub(crate) fn ask(&mut self, action: Action, question: impl Into<String>) {
+        self.asked = Some(action);
+        self.notify(question, Severity::Bad);
+    }
+
+    /// Whether the monitor waits for the repetition of an action.
+    pub(crate) fn asks_about(&self, action: &Action) -> bool {
+        self.asked.as_ref() == Some(action)
+    }
+
+    /// Withdraws the question, since the user has done something else.
+    pub(crate) fn withdraw_question(&mut self) {
+        self.asked = None;
+    }
+}
+
+/// Whether a line can only ask for a term. The glossary also has examples, such as `x=1` and `put x`, whose
+/// explanation would look like a result.
+fn is_term(line: &str) -> bool {
+    let is_of_protocol =
+        |term: Term| term.panes().next().is_none() && term.term.eq_ignore_ascii_case(line);
+    let begins_command = line.split(' ').next().and_then(Row::named).is_some();
+    // The screen shows its letters as capitals. A small one abbreviates a command.
+    let is_abbreviation = line.len() <= 2
+        && line.chars().all(|letter| letter.is_ascii_lowercase())
+        && (line.len() == 1 || suggestion::abbreviated(line).is_some());
+    glossary::has(line)
+        && !is_abbreviation
+        && Row::named(line).is_none()
+        && !line.contains(char::is_numeric)
+        && (!begins_command || glossary::terms().any(is_of_protocol))
+}

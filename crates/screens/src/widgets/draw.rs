@@ -1,0 +1,142 @@
+//! Drawing helpers that all panes and windows use.
+
+pub(crate) mod answer;
+pub(crate) mod clock;
+pub(crate) mod command_name;
+pub(crate) mod counts;
+pub(crate) mod dependencies;
+pub(crate) mod guide;
+pub(crate) mod instance;
+pub(crate) mod legend;
+pub(crate) mod markup;
+pub(crate) mod members;
+pub(crate) mod offers;
+pub(crate) mod phases;
+pub mod reason;
+pub(crate) mod situation;
+pub(crate) mod story;
+pub(crate) mod things;
+mod values;
+pub(crate) mod welcome;
+
+use ratatui::Frame;
+use ratatui::layout::{Alignment, Rect};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Block, Paragraph};
+
+use crate::cells::area::{inner, split};
+use crate::cells::theme::Theme;
+use crate::command::action::Action;
+use crate::command::offer::Offer;
+use crate::command::pane_key::Movement;
+use crate::command::pane_key::PaneKey;
+use crate::model::context::Context;
+use crate::panes::pane::Placement;
+
+use crate::cells::text;
+
+/// Draws the frame of a pane, with a title on the left and a remark on the right. Returns the area
+/// inside the frame.
+pub(crate) fn framed(
+    frame: &mut Frame,
+    place: Placement,
+    theme: Theme,
+    title: &str,
+    remark: &str,
+) -> Rect {
+    let Placement { area, framed, .. } = place;
+    let room = usize::from(area.width).saturating_sub(4);
+    let title = text::cut(title, room);
+    let left = room.saturating_sub(text::width(&title) + 3);
+    let mut block = Block::bordered()
+        .border_style(theme.border(framed))
+        .title(Line::styled(format!(" {title} "), theme.title(framed)));
+    // A remark that does not fit is omitted, because a truncated one could mislead.
+    if !remark.is_empty() && text::width(remark) <= left {
+        let remark = Line::styled(format!(" {remark} "), theme.dim());
+        block = block.title(remark.alignment(Alignment::Right));
+    }
+    frame.render_widget(block, area);
+    inner(area)
+}
+
+/// Like [`framed`], for a view that moves with the run. If the user holds it, its title says so, and offers
+/// the way back.
+pub(crate) fn framed_view(
+    frame: &mut Frame,
+    place: Placement,
+    cx: &Context,
+    [title, remark]: [&str; 2],
+    is_held: bool,
+) -> Rect {
+    if !is_held {
+        return framed(frame, place, cx.theme(), title, remark);
+    }
+    let release = release_offer(place, cx);
+    let mark = held_mark(&release);
+    let room = usize::from(place.area.width).saturating_sub(4 + text::width(&mark));
+    let title = text::cut(title, room);
+    let rows = framed(frame, place, cx.theme(), &format!("{title}{mark}"), remark);
+    let edge = Rect { height: place.area.height.min(1), ..place.area };
+    let (_, after_title) = split(edge, 2 + offers::columns(&title));
+    let (cells, _) = split(after_title, offers::columns(&mark));
+    frame.buffer_mut().set_style(cells, cx.theme().notable());
+    offers::mark(frame, cells, [release], cx);
+    rows
+}
+
+/// Returns the columns that [`framed_view`] has for a remark.
+pub(crate) fn room_for_remark(place: Placement, cx: &Context, title: &str, is_held: bool) -> usize {
+    let mark = if is_held { text::width(&held_mark(&release_offer(place, cx))) } else { 0 };
+    usize::from(place.area.width).saturating_sub(text::width(title) + mark + 7)
+}
+
+fn held_mark(release: &Offer) -> String {
+    format!(": view held, {}", release.text())
+}
+
+/// Returns the way back from a held view. In the past or in a branch, `now` would also leave that place.
+fn release_offer(place: Placement, cx: &Context) -> Offer {
+    let mut offer = if cx.showing().is_live() {
+        cx.offer(Action::NOW, "now")
+    } else {
+        cx.offer_in_pane(place.focused, PaneKey::Go(Movement::Bottom), "follow")
+    };
+    // A narrow frame has no room for the keys that first leave the prompt.
+    if offer.keys.len() > 1 {
+        offer.keys.clear();
+    }
+    offer
+}
+
+/// Draws lines from the top of an area.
+pub(crate) fn draw_lines(frame: &mut Frame, area: Rect, lines: Vec<Line>) {
+    // A paragraph would look at each character twice.
+    let area = area.intersection(frame.area());
+    for (y, line) in (area.top()..area.bottom()).zip(lines) {
+        if line.alignment.is_some() {
+            frame.render_widget(Paragraph::new(line), Rect { y, height: 1, ..area });
+        } else {
+            frame.buffer_mut().set_line(area.x, y, &line, area.width);
+        }
+    }
+}
+
+/// Returns a row of a list. A selected row has a single style, so that it reads as one unit.
+pub(crate) fn row_of(theme: Theme, spans: Vec<Span<'_>>, selected: bool) -> Line<'_> {
+    let style = if selected { theme.selection() } else { theme.text() };
+    let spans = spans.into_iter().map(|span| if selected { span.style(style) } else { span });
+    Line::from(spans.collect::<Vec<_>>()).style(style)
+}
+
+/// Returns lines as text, without trailing spaces.
+pub(crate) fn plain(lines: &[Line]) -> String {
+    let lines = lines.iter().map(|line| line.to_string().trim_end().to_owned());
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// The width of copied panes, in columns.
+pub(crate) const COPIED_COLUMNS: usize = 120;
+
+/// The height of copied panes, in rows.
+pub(crate) const COPIED_ROWS: usize = 200;
