@@ -23,6 +23,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::count::counted;
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_core::script::service::Service;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::RunKind;
@@ -212,7 +213,7 @@ pub(crate) fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let mode = if arguments.demo { Mode::Prompt } else { Mode::Normal };
     let app = App::of(monitor, mode).with_log(log_pane());
     let ClusterHandle { requests, reports, thread } =
-        spawn(live).context("cannot start a thread")?;
+        spawn(live, Service::default()).context("cannot start a thread")?;
     let started = Instant::now();
     let mut monitor =
         FilmedMonitor { app, requests, reports, started, ticked: started, needs_terminal: false };

@@ -19,6 +19,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_core::script::service::Service;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
 
@@ -53,7 +54,7 @@ impl Host {
         let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
         let lost = CancellationToken::new();
         cluster.cancel_waits_with(lost.clone());
-        let handle = spawn(cluster).context("cannot start a thread")?;
+        let handle = spawn(cluster, Service::default()).context("cannot start a thread")?;
         Ok(self.keep(config, handle, backlog, lost))
     }
 
@@ -70,7 +71,7 @@ impl Host {
     fn keep(
         &mut self,
         config: ClusterConfig,
-        ClusterHandle { requests, reports, thread }: ClusterHandle,
+        ClusterHandle { requests, reports, thread }: ClusterHandle<ScriptRequest>,
         backlog: Arc<Backlog>,
         lost: CancellationToken,
     ) -> ClusterLink {
@@ -130,7 +131,7 @@ impl ClusterHost for Host {
         let cluster = start(&options)?;
         let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
         let ClusterHandle { requests, reports, .. } =
-            spawn(cluster).context("cannot start a thread")?;
+            spawn(cluster, Service::default()).context("cannot start a thread")?;
         Ok(ClusterLink { config, requests, reports, backlog })
     }
 }

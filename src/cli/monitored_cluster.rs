@@ -12,6 +12,7 @@ use crate::cli::resources;
 use crate::tui::headless::{self, HeadlessReport};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_core::script::service::Service;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
 use epaxos_server::live::remote::AttachOptions;
@@ -29,7 +30,7 @@ impl MonitoredCluster {
     fn start(cluster: LiveCluster) -> anyhow::Result<Self> {
         let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
         let ClusterHandle { requests, reports, thread: cluster } =
-            spawn(cluster).context("cannot start a thread")?;
+            spawn(cluster, Service::default()).context("cannot start a thread")?;
         let runtime = resources::screen_runtime()?;
         let ended = CancellationToken::new();
         let end = ended.clone();

@@ -27,6 +27,7 @@ use crate::grade::processes::{Notify, StartCommand};
 use crate::grade::rights::Rights;
 use crate::grade::sandbox::cache::Cache;
 use crate::grade::sandbox::copy::copy_folder;
+use crate::grade::starter::WriteStarter;
 use crate::grade::submission::{PROGRAM, Submission};
 use crate::inbox::{is_of_other_machine, resolved};
 
@@ -58,7 +59,12 @@ struct Cell {
 
 impl Sandbox {
     /// Returns a sandbox with its cells in `folder`. `of_teacher` stays hidden, even if it lies among the programs.
-    pub(crate) fn new(folder: &Path, of_teacher: &[&Path], submissions: &[Submission]) -> Self {
+    pub(crate) fn new(
+        folder: &Path,
+        of_teacher: &[&Path],
+        submissions: &[Submission],
+        starter: WriteStarter,
+    ) -> Self {
         let usual =
             [std::env::current_dir().ok(), std::env::home_dir(), Some(std::env::temp_dir())];
         let named = of_teacher.iter().filter_map(|path| std::path::absolute(path).ok());
@@ -75,7 +81,7 @@ impl Sandbox {
             private,
             of_commands,
             readable,
-            cache: Cache::default(),
+            cache: Cache::new(starter),
             cells: Mutex::default(),
         }
     }

@@ -60,7 +60,7 @@ const OPENS_FILES: &[(&str, &str)] = &[
     ("replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
     ("cli/resources.rs", "counts the open files of the process"),
     ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
-    ("grade/starter.rs", "writes new files, which no user names"),
+    ("cli/grade/starter/files.rs", "writes new files, which no user names"),
     ("grade/submission/program.rs", "reads the first line of a program, which may be a binary"),
     ("storage/folder.rs", "creates the data folder and lists its files"),
     ("storage/private.rs", "lists a folder, to tell whether it is ours"),

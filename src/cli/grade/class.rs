@@ -12,6 +12,7 @@ use crate::cli::arguments::GradeArguments;
 use crate::cli::error::{UsageError, check_certain};
 use crate::cli::files::{write_error, write_folder};
 use crate::cli::grade::scenarios;
+use crate::cli::grade::starter::files::write_to;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{notify, print, warn_about};
 use crate::cli::resources;
@@ -94,7 +95,7 @@ fn sandbox(
     })?;
     let named = [&own.submissions, &own.csv, &own.junit, &arguments.logs].into_iter().flatten();
     let of_teacher: Vec<_> = named.chain(&arguments.scenario).map(PathBuf::as_path).collect();
-    Ok(Some(Sandbox::new(folder, &of_teacher, &class.submissions)))
+    Ok(Some(Sandbox::new(folder, &of_teacher, &class.submissions, write_to)))
 }
 
 /// Returns whether a gradebook may go to a file. After a signal, it must not replace that of a whole grading.

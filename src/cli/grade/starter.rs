@@ -1,5 +1,7 @@
 //! `epaxos-tui grade --starter`: writes the files with which a student begins.
 
+pub(super) mod files;
+
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -18,12 +20,13 @@ pub(crate) fn write(language: &OsString, folder: &Path) -> anyhow::Result<()> {
         UsageError(format!("no starter is called {}; choose go or python", shown::quoted(&*name)))
     };
     let language = Language::from_str(&name, true).map_err(unknown)?;
-    let mut paths = language.files().into_iter().map(|file| folder.join(file.path));
+    let mut paths = files::files(language).into_iter().map(|file| folder.join(file.path));
     if let Some(taken) = paths.find(|path| path.symlink_metadata().is_ok()) {
         let message = format!("{} exists already; choose a new folder", taken.display());
         return Err(UsageError(message).into());
     }
-    language.write_to(folder).with_context(|| format!("cannot write to {}", folder.display()))?;
+    files::write_to(language, folder)
+        .with_context(|| format!("cannot write to {}", folder.display()))?;
     let folder = folder.to_string_lossy();
     let quoted = shlex::try_quote(&folder).unwrap_or(folder.clone());
     Ok(print(&format!(

@@ -10,14 +10,15 @@ use tracing::warn;
 use crate::grade::external_cluster::ExternalCluster;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
+use epaxos_core::control::serving::Serving;
+use epaxos_core::control::serving::pause_at_breakpoint;
 use epaxos_core::script::service::{Clock, Order, ScriptRequest, Service};
-use epaxos_core::script::session::pause_at_breakpoint;
 use epaxos_server::live::cluster::{ClusterHandle, ShutdownReport};
 
 impl ExternalCluster {
     /// Serves a monitor on a separate thread. Returns when the channel has all events so far. The
     /// replicas end when it closes the channel for requests.
-    pub(crate) fn spawn(mut self) -> io::Result<ClusterHandle> {
+    pub(crate) fn spawn(mut self) -> io::Result<ClusterHandle<ScriptRequest>> {
         let (started, wait) = std::sync::mpsc::channel();
         let handle = ClusterHandle::spawn(move |requests, reports| {
             self.send_reports(reports);

@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 use crate::files::output::temporary_folder;
 use crate::grade::processes::Notify;
 use crate::grade::sandbox::copy::copy_folder;
-use crate::grade::starter::Language;
+use crate::grade::starter::{Language, WriteStarter};
 use crate::grade::submission::PROGRAM;
 use crate::grade::supervisor::supervised;
 
@@ -22,13 +22,18 @@ pub(super) const GO: &str = "epaxos-lab/go-build";
 const PYTHON: &str = "epaxos-lab";
 
 /// Remembers which starters were built.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Cache {
+    write_starter: WriteStarter,
     go: OnceLock<()>,
     python: OnceLock<()>,
 }
 
 impl Cache {
+    pub(super) fn new(write_starter: WriteStarter) -> Self {
+        Self { write_starter, go: OnceLock::new(), python: OnceLock::new() }
+    }
+
     /// Copies the part that a lab needs into its home.
     pub(super) fn copy_for(&self, lab: &Path, home: &Path, notify: Notify) -> io::Result<()> {
         let Some(caches) = caches() else { return Ok(()) };
@@ -41,7 +46,7 @@ impl Cache {
         built.get_or_init(|| {
             notify("building the libraries of the starter, once for the class");
             // Without the cache, each submission builds its own, and reports why that fails.
-            build_starter(language, &caches).ok();
+            build_starter(language, self.write_starter, &caches).ok();
         });
         if !caches.join(part).is_dir() {
             return Ok(());
@@ -57,9 +62,9 @@ fn caches() -> Option<PathBuf> {
     named.map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(".cache")))
 }
 
-fn build_starter(language: Language, caches: &Path) -> io::Result<()> {
+fn build_starter(language: Language, write: WriteStarter, caches: &Path) -> io::Result<()> {
     let lab = temporary_folder("epaxos-starter-")?;
-    language.write_to(lab.path())?;
+    write(language, lab.path())?;
     let program = lab.path().join(PROGRAM);
     let words = [program.as_os_str(), OsStr::new("client"), OsStr::new("--help")];
     let mut command = supervised(&std::env::current_exe()?, &words);

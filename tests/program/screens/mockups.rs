@@ -13,6 +13,7 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_core::script::service::Service;
 use epaxos_screens::app::App;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::theme::Theme;
@@ -47,7 +48,8 @@ impl Monitor {
         let cluster = start_live(&options, true).expect("free ports");
         let endpoints = (0..5).map(|index| format!("127.0.0.1:{}", 50_051 + index)).collect();
         let config = ClusterConfig { endpoints, ..cluster.view().config.clone() };
-        let ClusterHandle { requests, reports, thread } = spawn(cluster).expect("a thread");
+        let ClusterHandle { requests, reports, thread } =
+            spawn(cluster, Service::default()).expect("a thread");
         let app = App::new(config, MonitorSettings::new(Theme::Dark, key_bindings()));
         Self { app, requests, reports, thread }
     }

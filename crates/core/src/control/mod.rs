@@ -28,4 +28,5 @@ pub mod node_gate;
 pub mod pending_input;
 pub mod proposals;
 pub mod request;
+pub mod serving;
 pub mod stepwise;

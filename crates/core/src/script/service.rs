@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use crate::control::cluster::Cluster;
 use crate::control::request::{Progress, Report, Request, ScriptResult};
+use crate::control::serving::Serving;
 use crate::script::command::ScriptCommand;
 use crate::script::service::job::Job;
 use crate::script::session::Session;
@@ -46,6 +47,33 @@ pub struct Service {
     burst_max: Option<u32>,
 }
 
+impl Serving for Service {
+    type Request = ScriptRequest;
+
+    fn receive(&mut self, request: ScriptRequest) {
+        self.waiting.push_back(request);
+    }
+
+    fn is_busy(&self) -> bool {
+        self.job.is_some() || !self.waiting.is_empty()
+    }
+
+    fn patience(&self) -> Option<Duration> {
+        match &self.job {
+            Some(job) => Some(job.patience()),
+            None => self.is_busy().then_some(Duration::ZERO),
+        }
+    }
+
+    fn holds_load(&self) -> bool {
+        self.job.as_ref().is_some_and(Job::holds_load)
+    }
+
+    fn work_after(&mut self, passed: Duration, cluster: &mut impl Cluster) -> Vec<Report> {
+        self.work(cluster, Clock::Passed(passed))
+    }
+}
+
 impl Service {
     /// Refuses larger bursts.
     #[must_use]
@@ -53,33 +81,9 @@ impl Service {
         Self { burst_max: Some(most), ..self }
     }
 
-    /// Adds a request.
-    pub fn receive(&mut self, request: ScriptRequest) {
-        self.waiting.push_back(request);
-    }
-
-    /// Whether [`Service::work`] has something to do, now or after some time.
-    pub fn is_busy(&self) -> bool {
-        self.job.is_some() || !self.waiting.is_empty()
-    }
-
     /// Whether a long command is under way.
     pub(crate) fn has_job(&self) -> bool {
         self.job.is_some()
-    }
-
-    /// Returns how long the host may wait for other things before the next [`Service::work`]. `None` means until the
-    /// next request.
-    pub fn patience(&self) -> Option<Duration> {
-        match &self.job {
-            Some(job) => Some(job.patience()),
-            None => self.is_busy().then_some(Duration::ZERO),
-        }
-    }
-
-    /// Whether a load must wait, so that the running job comes to an end.
-    pub fn holds_load(&self) -> bool {
-        self.job.as_ref().is_some_and(Job::holds_load)
     }
 
     /// Executes one request, or one slice of a job. Returns the reports that follow those of the cluster.

@@ -9,6 +9,7 @@ use crate::control::error::ControlError;
 use crate::control::load::LoadGenerator;
 use crate::control::proposals::{Answer, Proposal, Stage};
 use crate::control::request::ScriptResult;
+use crate::control::serving::pause_at_breakpoint;
 use crate::observe::cluster_event::Effect;
 use crate::observe::filter::Filter;
 use crate::observe::network::NetworkConditions;
@@ -306,23 +307,6 @@ pub(super) fn propose_some(
     writes.choose_leaders(cluster.view())?;
     cluster.propose_some(writes)?;
     Ok(writes.sent() == writes.total())
-}
-
-/// Pauses the cluster if an event has matched a breakpoint since `before`. Returns the match.
-pub fn pause_at_breakpoint(
-    cluster: &mut impl Cluster,
-    before: Option<&BreakpointHit>,
-) -> ScriptResult {
-    let broke = cluster.view().breakpoint_hit.clone();
-    match broke.filter(|broke| Some(broke) != before) {
-        None => Ok(vec![]),
-        Some(broke) => {
-            if !cluster.view().conditions.paused {
-                Session::set_paused(cluster, true)?;
-            }
-            Ok(vec![broke.to_string()])
-        }
-    }
 }
 
 /// Makes a replica ask some others, or else all, for missed decisions.

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
+use epaxos_core::control::serving::Serving;
+use epaxos_core::control::serving::pause_at_breakpoint;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::links::Delay;
@@ -13,7 +15,7 @@ use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::{Clock, ScriptRequest, Service};
-use epaxos_core::script::session::{Session, pause_at_breakpoint};
+use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::rules::Rules;
 

@@ -60,7 +60,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
 
 pub use crate::live::cluster::rerun::{Rerun, RerunError};
-pub use crate::live::cluster::serve::{ClusterHandle, ShutdownReport, serve, spawn};
+pub use crate::live::cluster::serve::{ClusterHandle, ShutdownReport, spawn};
 pub use crate::live::cluster::start::own_name;
 
 /// A cluster of replicas in this process that communicate over gRPC. Do not use or drop it on a

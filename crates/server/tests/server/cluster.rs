@@ -8,13 +8,14 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::Order;
+use epaxos_core::script::service::Service;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim;
 use epaxos_protocol::command::{Command as ClientCommand, Operation, Outcome, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::{Envelope, MessageKind};
 use epaxos_server::client::NamedClient;
-use epaxos_server::live::cluster::{LiveCluster, serve};
+use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, spawn};
 use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::replica::driver::UserOperation;
 use epaxos_server::replica::standalone::Standalone;
@@ -409,9 +410,8 @@ proptest! {
 #[test]
 fn serve_reports_events_answers_and_the_end_of_each_command() {
     let cluster = start_live(&ClusterOptions::embedded(3), false).unwrap();
-    let (sender, requests) = mpsc::unbounded_channel();
-    let (reports, mut received_reports) = mpsc::unbounded_channel();
-    let thread = std::thread::spawn(move || serve(cluster, requests, &reports));
+    let ClusterHandle { requests: sender, reports: mut received_reports, thread } =
+        spawn(cluster, Service::default()).unwrap();
     for (id, line) in ["put x 1", "nonsense @R7", "settle"].into_iter().enumerate() {
         let invalid = ScriptCommand::Wake { replica: ReplicaId(7) };
         let command = ScriptCommand::parse(line).ok().flatten().unwrap_or(invalid);
@@ -453,9 +453,8 @@ fn serve_reports_events_answers_and_the_end_of_each_command() {
 #[test]
 fn serve_ends_with_its_monitor_even_during_a_command() {
     let cluster = start_live(&ClusterOptions::embedded(3), false).unwrap();
-    let (sender, requests) = mpsc::unbounded_channel();
-    let (reports, received_reports) = mpsc::unbounded_channel();
-    let thread = std::thread::spawn(move || serve(cluster, requests, &reports));
+    let ClusterHandle { requests: sender, reports: received_reports, thread } =
+        spawn(cluster, Service::default()).unwrap();
     let command = ScriptCommand::Sleep(Duration::from_hours(1));
     sender
         .send(Request { id: 0, default_replica: ReplicaId(0), order: Order::Command(command) })

@@ -9,6 +9,8 @@ use epaxos_core::control::request::{Report, Request};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::Order;
+use epaxos_core::script::service::ScriptRequest;
+use epaxos_core::script::service::Service;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;
@@ -18,7 +20,7 @@ use futures::StreamExt;
 
 /// The side of a monitor.
 struct Monitor {
-    cluster: ClusterHandle,
+    cluster: ClusterHandle<ScriptRequest>,
     view: View,
     answers: usize,
 }
@@ -58,7 +60,11 @@ impl Monitor {
 fn a_load_runs_between_the_commands_of_a_monitor_and_keeps_its_answers() {
     let cluster = start_live(&ClusterOptions::embedded(3), false).expect("free ports");
     let view = View::new(cluster.view().config.clone());
-    let mut monitor = Monitor { cluster: spawn(cluster).expect("a thread"), view, answers: 0 };
+    let mut monitor = Monitor {
+        cluster: spawn(cluster, Service::default()).expect("a thread"),
+        view,
+        answers: 0,
+    };
     monitor.command("load 100/s conflict=20");
     assert_eq!(monitor.view.load.map(|it| it.to_string()).as_deref(), Some("100/s conflict=20"));
     monitor.wait_for_proposals(10);

@@ -4,6 +4,7 @@ use crate::command::front_end::FrontEnd;
 use crate::model::context::Context;
 use crate::model::context::observed::{Observed, Origin};
 use crate::model::effect::UiEffect;
+use epaxos_core::control::serving::Serving;
 use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_core::script::service::{Order, ScriptRequest};
 

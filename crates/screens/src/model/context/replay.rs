@@ -7,6 +7,7 @@ use crate::model::context::selection::Selection;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::free_run::FREE_RUN_MAX;
 use epaxos_core::control::request::Report;
+use epaxos_core::control::serving::Serving;
 use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
 use epaxos_core::observe::view::BreakpointHit;
 use epaxos_core::script::service::{Clock, ScriptRequest, Service};

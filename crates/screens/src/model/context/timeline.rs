@@ -10,6 +10,7 @@ use crate::model::context::replay::Covered;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::proposals::Answer;
 use epaxos_core::control::request::Report;
+use epaxos_core::control::serving::Serving;
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;

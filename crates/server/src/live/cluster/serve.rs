@@ -13,29 +13,29 @@ use tracing::warn;
 use crate::live::cluster::{LiveCluster, idle_time};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
+use epaxos_core::control::serving::Serving;
+use epaxos_core::control::serving::pause_at_breakpoint;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
-use epaxos_core::script::service::{Clock, ScriptRequest, Service};
-use epaxos_core::script::session::pause_at_breakpoint;
 
 /// A cluster that serves a monitor on a separate thread.
 #[derive(Debug)]
-pub struct ClusterHandle {
+pub struct ClusterHandle<Request> {
     /// The channel for requests. When it is dropped, the cluster stops.
-    pub requests: mpsc::UnboundedSender<ScriptRequest>,
+    pub requests: mpsc::UnboundedSender<Request>,
     /// The reports of the cluster.
     pub reports: mpsc::UnboundedReceiver<Report>,
     /// The thread of the cluster.
     pub thread: JoinHandle<ShutdownReport>,
 }
 
-impl ClusterHandle {
+impl<Request: Send + 'static> ClusterHandle<Request> {
     /// Calls `serve` on a new thread, with the other ends of the two channels.
     pub fn spawn<Serve>(serve: Serve) -> io::Result<Self>
     where
         Serve: FnOnce(
-                mpsc::UnboundedReceiver<ScriptRequest>,
+                mpsc::UnboundedReceiver<Request>,
                 &mpsc::UnboundedSender<Report>,
             ) -> ShutdownReport
             + Send
@@ -58,13 +58,19 @@ pub struct ShutdownReport {
     pub unread: usize,
 }
 
-/// Runs [`serve`] on a separate thread. Returns when the channel has the reports of the start.
-pub fn spawn(mut cluster: LiveCluster) -> io::Result<ClusterHandle> {
+/// Serves a monitor on a separate thread. Returns when the channel has the reports of the start.
+///
+/// The cluster must be new: a monitor that starts with an empty view of the same configuration then sees the same state
+/// as this cluster.
+pub fn spawn<S>(mut cluster: LiveCluster, service: S) -> io::Result<ClusterHandle<S::Request>>
+where
+    S: Serving<Request: Send> + Send + 'static,
+{
     let (started, wait) = std::sync::mpsc::channel();
     let handle = ClusterHandle::spawn(move |requests, reports| {
         subscribe(&mut cluster, reports);
         started.send(()).ok();
-        serve_subscriber(cluster, requests, reports)
+        serve(cluster, service, requests, reports)
     })?;
     // If the thread has panicked, the monitor finds its channel closed.
     wait.recv().ok();
@@ -72,9 +78,9 @@ pub fn spawn(mut cluster: LiveCluster) -> io::Result<ClusterHandle> {
 }
 
 /// The next input of the loop in [`serve`].
-enum Next {
+enum Next<Request> {
     Report(Option<Report>),
-    Request(Option<ScriptRequest>),
+    Request(Option<Request>),
     /// A breakpoint has stopped the replicas, but no reported step has met one.
     StaleStop,
     /// A command of the load is due.
@@ -83,18 +89,6 @@ enum Next {
     Work,
     /// Only timers have run in slow motion.
     Idle,
-}
-
-/// Executes requests in order, and forwards every report at once, until the request channel closes.
-/// This blocks its thread. The cluster must be new: a monitor that starts with an empty view of the
-/// same configuration then sees the same state as this cluster.
-pub fn serve(
-    mut cluster: LiveCluster,
-    requests: mpsc::UnboundedReceiver<ScriptRequest>,
-    reports: &mpsc::UnboundedSender<Report>,
-) -> ShutdownReport {
-    subscribe(&mut cluster, reports);
-    serve_subscriber(cluster, requests, reports)
 }
 
 /// Forwards the reports so far, and all later ones.
@@ -106,12 +100,13 @@ fn subscribe(cluster: &mut LiveCluster, reports: &mpsc::UnboundedSender<Report>)
     cluster.drain_inbox();
 }
 
-fn serve_subscriber(
+/// Executes requests in order, and forwards every report at once, until the request channel closes.
+fn serve<S: Serving>(
     mut cluster: LiveCluster,
-    mut requests: mpsc::UnboundedReceiver<ScriptRequest>,
+    mut service: S,
+    mut requests: mpsc::UnboundedReceiver<S::Request>,
     reports: &mpsc::UnboundedSender<Report>,
 ) -> ShutdownReport {
-    let mut service = Service::default();
     let mut worked = Instant::now();
     let mut last_hit = None;
     let mut idle_since: Option<Instant> = None;
@@ -148,7 +143,7 @@ fn serve_subscriber(
         }
         let before = mem::replace(&mut worked, Instant::now());
         if service.is_busy() {
-            let own = service.work(&mut cluster, Clock::Passed(worked - before));
+            let own = service.work_after(worked - before, &mut cluster);
             cluster.drain_inbox();
             for report in own {
                 _ = reports.send(report);
@@ -167,12 +162,12 @@ fn serve_subscriber(
     ShutdownReport { view: cluster.shutdown(), unread }
 }
 
-fn next_input(
+fn next_input<S: Serving>(
     cluster: &mut LiveCluster,
-    requests: &mut mpsc::UnboundedReceiver<ScriptRequest>,
-    service: &Service,
+    requests: &mut mpsc::UnboundedReceiver<S::Request>,
+    service: &S,
     idle_since: Option<Instant>,
-) -> Next {
+) -> Next<S::Request> {
     let stopped = cluster.replicas.is_stopped() && !cluster.effective_conditions().paused;
     let load = cluster.load_deadline().filter(|_due| !service.holds_load());
     let patience = service.patience();
