@@ -56,10 +56,10 @@ use crate::cli::cluster_options::{cluster_size, read_topology};
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::output::{is_closed_pipe, print};
-use crate::files::streams;
-use crate::grade::{sandbox, supervisor};
 use crate::tools::simulate::SimulationSearch;
 use epaxos_core::sim::plan::DiskModel;
+use epaxos_files::streams;
+use epaxos_grade::{sandbox, supervisor};
 use epaxos_protocol::rules::Rules;
 
 /// Runs the program with the arguments of the process, and returns its exit status.

@@ -15,24 +15,15 @@
 pub mod cli;
 pub mod tui;
 
-// `grade` tests other implementations of a replica, and `inbox` finds the work of each student among the files of a
-// class.
-mod grade;
-mod inbox;
-
 // `bench` measures clusters under load, and `tools` has the logic of the other subcommands.
 pub mod bench;
 pub mod tools;
-
-// `files` reads and writes the files that a user names, and `config` reads the addresses of the replicas.
-pub mod config;
-mod files;
 
 /// What a test from `export rust` imports to read a cluster.
 pub mod control {
     /// The interface of any cluster.
     pub mod cluster {
-        pub use epaxos_core::control::cluster::Cluster;
+        pub use epaxos_observe::control::cluster::Cluster;
     }
 }
 

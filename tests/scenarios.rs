@@ -8,8 +8,8 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
 use epaxos_server::ClusterOptions;

@@ -1,11 +1,11 @@
 //! A long run as a run tree.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 
 /// Runs bursts of writes on five replicas, with 30 percent of the writes to one key, until the log
 /// has `entries` steps.

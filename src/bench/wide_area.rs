@@ -7,9 +7,9 @@ use serde::Serialize;
 
 use crate::bench::due::{Pace, mean_interval};
 use crate::bench::load::{Limit, Load};
-use epaxos_core::observe::topology::Topology;
 use epaxos_core::script::topology::{name_of, to_words};
 use epaxos_core::sim::closed_loop::ClosedLoop;
+use epaxos_observe::network::topology::Topology;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::quorum::Quorums;

@@ -10,8 +10,8 @@ use crate::cli::output::warn_about;
 use epaxos_core::ClusterConfig;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::rules::removed::RemovedRule;
 
 /// Returns the text of the built-in challenge with a name, unless a user's file has that name.

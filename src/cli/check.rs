@@ -10,10 +10,10 @@ use crate::cli::error::{Undecided, UsageError};
 use crate::cli::files::open_output;
 use crate::cli::monitor;
 use crate::cli::output::print;
-use crate::files::{FileKind, diagnosis, open_lines};
 use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
-use epaxos_core::export::history;
+use epaxos_analysis::export::history;
+use epaxos_files::{FileKind, diagnosis, open_lines};
 use epaxos_protocol::command::{Operation, Outcome, Value};
 use epaxos_screens::command::ids::Screen;
 

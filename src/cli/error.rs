@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use crate::inbox::LACKS_STUDENTS;
 use epaxos_core::lesson::Lesson;
-use epaxos_core::observe::count::counted;
+use epaxos_grade::inbox::LACKS_STUDENTS;
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::command::shown;
 
 /// An error in the command line or in a file that it names. Exit status 2.

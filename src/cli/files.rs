@@ -8,17 +8,17 @@ use anyhow::{Context, anyhow};
 
 use crate::cli::arguments::outputs::{ExportArgument, OutputArguments};
 use crate::cli::error::UsageError;
-use crate::files::alarm::{Alarm, Watched};
-use crate::files::output::{Claim, IfExists, OutputFile, OutputStream, WriteError};
 use crate::tools::metrics;
 use crate::tools::run::TracePrinter;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::export::{Format, export};
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::Ended;
+use epaxos_files::alarm::{Alarm, Watched};
+use epaxos_files::output::{Claim, IfExists, OutputFile, OutputStream, WriteError};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::view::View;
 use epaxos_server::live::cluster::LiveCluster;
 
 /// The output files of a run. They are opened before the cluster starts, so that an unwritable path

@@ -17,10 +17,10 @@ use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{notify, print};
 use crate::cli::preferences::Preferences;
 use crate::cli::{resources, terminal};
-use crate::grade::marks::Marks;
-use crate::grade::scenario::Scenario;
-use crate::grade::submission::{PROGRAM, folder_names, start_command};
-use crate::grade::{Setup, StartCommand, kill_all};
+use epaxos_grade::marks::Marks;
+use epaxos_grade::scenario::Scenario;
+use epaxos_grade::submission::{PROGRAM, folder_names, start_command};
+use epaxos_grade::{Setup, StartCommand, kill_all};
 use epaxos_server::client::status::ask_members;
 
 /// Runs the scenarios, and prints a report for each or the gradebook of a class.

@@ -14,14 +14,14 @@ use crate::cli::files::open_output;
 use crate::cli::homework::search::Search;
 use crate::cli::output::{print, warn_about};
 use crate::cli::terminal;
-use crate::grade::gradebook::sheet::{Mark, MarkSheet, SheetRow};
-use crate::inbox::{
-    Content, Inbox, Item, LACKS_STUDENTS, MAY_BE_CLASS, Naming, Notes, Room, Student, printable,
-};
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::attempt::Attempt;
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_grade::gradebook::sheet::{Mark, MarkSheet, SheetRow};
+use epaxos_grade::inbox::{
+    Content, Inbox, Item, LACKS_STUDENTS, MAY_BE_CLASS, Naming, Notes, Room, Student, printable,
+};
+use epaxos_observe::text::count::counted;
 
 /// A challenge of the homework.
 pub(super) struct Task {

@@ -15,17 +15,18 @@ use crate::cli::files::write_folder;
 use crate::cli::homework::{self, Task, runs, search};
 use crate::cli::monitor;
 use crate::cli::output::{print, warn_about};
-use crate::files::output::begins_with;
-use crate::files::{FileKind, read_text};
-use crate::inbox::{self, Content, Item, Room};
 use crate::tools::lesson_site;
+use epaxos_analysis::export::Format;
+use epaxos_analysis::export::html;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
-use epaxos_core::export::Format;
-use epaxos_core::export::html;
 use epaxos_core::lesson::{BUILT_IN, Lesson, LessonStep, find_lesson};
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_files::output::begins_with;
+use epaxos_files::{FileKind, read_text};
+use epaxos_grade::inbox;
+use epaxos_grade::inbox::{Content, Item, Room};
+use epaxos_observe::text::count::counted;
 
 /// Opens the monitor on a lesson, or lists lessons, or checks them without a screen.
 pub(crate) fn run(arguments: &LearnArguments) -> anyhow::Result<()> {

@@ -9,7 +9,7 @@ use tracing_subscriber::{EnvFilter, Layer, Registry};
 
 use crate::cli::background_writer::BackgroundWriter;
 use crate::cli::error::UsageError;
-use crate::files::streams;
+use epaxos_files::streams;
 
 /// A further receiver of log events.
 pub(crate) type LogLayer = Box<dyn Layer<Registry> + Send + Sync>;

@@ -10,7 +10,7 @@ use crate::cli::arguments::members::{ChangeArguments, MembersArguments};
 use crate::cli::cluster_options::read_config;
 use crate::cli::output::{print, table};
 use crate::cli::resources;
-use crate::files::streams;
+use epaxos_files::streams;
 use epaxos_protocol::command::shown;
 use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};

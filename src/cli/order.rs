@@ -6,9 +6,9 @@ use std::path::Path;
 use anyhow::Context;
 
 use crate::cli::output::print;
-use crate::files::streams;
-use crate::files::{FileKind, read_text};
 use crate::tools::order;
+use epaxos_files::streams;
+use epaxos_files::{FileKind, read_text};
 
 /// Prints the execution order of the log in `file`. Lists blocked instances on standard error.
 pub(crate) fn run(file: &Path, json: bool) -> anyhow::Result<()> {

@@ -7,7 +7,8 @@ use std::path::Path;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::retry_on_intr;
 
-use crate::files::streams::{self, Blocking};
+use epaxos_files::streams;
+use epaxos_files::streams::Blocking;
 use epaxos_protocol::command::shown;
 use epaxos_screens::cells::text;
 

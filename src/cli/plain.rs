@@ -13,13 +13,13 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::cli::challenges::rule_off;
 use crate::cli::output::{OutputError, is_closed_pipe, notify, print};
-use crate::files::alarm::Alarm;
-use crate::files::open_dialogue;
 use crate::tui::clusters::ClusterLink;
 use crate::tui::visit::{Visit, write_hand_in};
 use crate::tui::{Ending, MonitorOptions, write_export};
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::count::counted;
+use epaxos_files::alarm::Alarm;
+use epaxos_files::open_dialogue;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::command::shown;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;

@@ -8,8 +8,8 @@ use serde_json::json;
 
 use crate::cli::arguments::screen::{ScreenArguments, ThemeArgument};
 use crate::cli::error::UsageError;
-use crate::files::{FileKind, diagnosis, read_text};
 use crate::tui::state_folder::StateFolder;
+use epaxos_files::{FileKind, diagnosis, read_text};
 use epaxos_screens::cells::theme::Theme;
 
 /// The content of `config.toml`. Its `Display` describes each setting.

@@ -19,8 +19,8 @@ use crate::cli::arguments::propose::{OperationArguments, ProposeArguments, SwapA
 use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::error::{UsageError, conflict};
 use crate::cli::resources;
-use crate::files::streams;
-use epaxos_core::observe::count::size;
+use epaxos_files::streams;
+use epaxos_observe::text::count::size;
 use epaxos_protocol::command::{Key, Listing, Operation, Transaction, Value};
 use epaxos_server::client::members::silence;
 use epaxos_server::client::{Survey, find_members};

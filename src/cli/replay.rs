@@ -10,17 +10,17 @@ use crate::cli::error::UsageError;
 use crate::cli::output::{notify, print};
 use crate::cli::preferences::Preferences;
 use crate::cli::{grade, monitor, rerun, terminal};
-use crate::files::{FileKind, read_bytes};
-use crate::grade::external_cluster::ExternalCluster;
-use crate::grade::saved_failure::SavedFailure;
 use crate::tui::state_folder::RunSource;
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_files::{FileKind, read_bytes};
+use epaxos_grade::external_cluster::ExternalCluster;
+use epaxos_grade::saved_failure::SavedFailure;
+use epaxos_observe::text::count::counted;
 use epaxos_screens::model::context::Severity;
 
 /// Reads a recording and replays it. The argument, a file or standard input may be a token or a link.

@@ -1,8 +1,8 @@
 //! Replays a run on a new live cluster.
 
 use crate::cli::resources;
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::text::count::counted;
 use epaxos_server::live::cluster::{LiveCluster, Rerun, RerunError};
 
 /// Replays the main branch of a run on a new gRPC cluster. Returns a summary, or the first

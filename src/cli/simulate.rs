@@ -10,13 +10,13 @@ use crate::cli::files::write_error;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::print;
 use crate::cli::{resources, terminal};
-use crate::files::output::{Claim, IfExists};
-use crate::files::streams;
-use crate::files::{FileKind, read_text};
 use crate::tools::simulate::merge::{SearchResult, SearchVerdict};
 use crate::tools::simulate::{Failure, SimulationSearch};
 use epaxos_core::sim::SLOW_BUILD;
 use epaxos_core::sim::simulation::Finding;
+use epaxos_files::output::{Claim, IfExists};
+use epaxos_files::streams;
+use epaxos_files::{FileKind, read_text};
 
 /// So many runs take only seconds, even without optimization.
 const QUICK_RUNS: u64 = 50;

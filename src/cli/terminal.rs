@@ -8,7 +8,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
 use crate::cli::error::UsageError;
 use crate::cli::output::notify;
-use crate::files::has_standard_input;
+use epaxos_files::has_standard_input;
 
 /// Returns whether standard input is a pipe or a file, and not empty. Waits for its first bytes.
 pub(super) fn has_piped_input() -> bool {

@@ -5,15 +5,15 @@ use std::io::{self, BufRead};
 
 use serde_json::{Value, json};
 
-use epaxos_core::check::client_history::{ClientCall, ClientHistory, KeyVerdict};
-use epaxos_core::check::history::describe_violation;
-use epaxos_core::check::linearization::OrderVerdict;
-use epaxos_core::check::recorded::{Finished, NotATrace, Recording};
-use epaxos_core::check::{Property, Violation};
-use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::log::Log;
+use epaxos_analysis::check::client_history::{ClientCall, ClientHistory, KeyVerdict};
+use epaxos_analysis::check::history::describe_violation;
+use epaxos_analysis::check::linearization::OrderVerdict;
+use epaxos_analysis::check::recorded::{Finished, NotATrace, Recording};
+use epaxos_analysis::check::{Property, Violation};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, Step, StepInput};
+use epaxos_observe::events::log::Log;
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::command::{self, Command};
 use epaxos_protocol::event::Reply;
 use epaxos_protocol::time::Time;

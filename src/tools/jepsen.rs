@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 use crate::tools::jepsen::datum::{Datum, read_edn};
 use crate::tools::jepsen::entries::Entry;
 use crate::tools::jepsen::form::{Form, without_title};
-use epaxos_core::check::client_history::{ClientCall, ClientHistory};
-use epaxos_core::check::linearization::Call;
+use epaxos_analysis::check::client_history::{ClientCall, ClientHistory};
+use epaxos_analysis::check::linearization::Call;
 use epaxos_protocol::command::{Operation, Outcome, RequestId, Value};
 use epaxos_protocol::id::ReplicaId;
 

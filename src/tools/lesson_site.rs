@@ -5,10 +5,10 @@ use std::fmt::Write;
 use anyhow::Context;
 use serde_json::{Value, json};
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::export::html::{document, escape, page};
+use epaxos_analysis::export::html::{document, escape, page};
 use epaxos_core::lesson::play::Scene;
 use epaxos_core::lesson::{Lesson, LessonStep, TextLine};
+use epaxos_observe::control::cluster::Cluster;
 
 /// Returns the name and the content of each file. Fails if a lesson cannot be played.
 pub fn files(lessons: &[(String, Lesson)]) -> anyhow::Result<Vec<(String, String)>> {

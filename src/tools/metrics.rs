@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use epaxos_core::observe::counters::Counters;
-use epaxos_core::observe::view::View;
+use epaxos_observe::metrics::counters::Counters;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
 

@@ -5,10 +5,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde_json::json;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::trace::TraceLine;
 use epaxos_protocol::command::shown;
 use epaxos_screens::cells::glyphs::line_to_ascii;
 

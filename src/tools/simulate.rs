@@ -17,8 +17,6 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
 use crate::tools::simulate::kinds::ViolationKind;
-use epaxos_core::observe::topology::Topology;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::file;
 use epaxos_core::script::session::Session;
 use epaxos_core::script::topology;
@@ -29,6 +27,8 @@ use epaxos_core::sim::schedule::{ScriptWriter, flags};
 use epaxos_core::sim::shrink::shrink;
 use epaxos_core::sim::simulation::{Finding, SimulationRun, check_random_run, random_run, replay};
 use epaxos_core::timeline::recorder::Recorder;
+use epaxos_observe::network::topology::Topology;
+use epaxos_observe::view::View;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::thresholds::Threshold;

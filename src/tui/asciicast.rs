@@ -8,8 +8,8 @@ use std::time::Duration;
 use ratatui::buffer::Buffer;
 use serde_json::json;
 
-use crate::files::output::OutputStream;
 use crate::tui::canvas::Canvas;
+use epaxos_files::output::OutputStream;
 
 /// A recording of frames. It has its own canvas, so it contains no queries to the terminal.
 pub(crate) struct Asciicast {

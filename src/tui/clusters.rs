@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_observe::control::backlog::Backlog;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::app::screen_event::ScreenEvent;
 
 /// The monitor's ends of the channels of a cluster.

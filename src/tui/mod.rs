@@ -44,8 +44,6 @@ use ratatui::crossterm::event::Event;
 use rustix::io::Errno;
 use tokio_util::sync::CancellationToken;
 
-use crate::files::alarm::Alarm;
-use crate::files::streams;
 use crate::tui::asciicast::Asciicast;
 use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
 use crate::tui::input::Inputs;
@@ -56,6 +54,8 @@ use crate::tui::terminal::TerminalScreen;
 use crate::tui::visit::{Visit, write_hand_in};
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_files::alarm::Alarm;
+use epaxos_files::streams;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::app::screen_event::ScreenEvent;

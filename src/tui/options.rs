@@ -2,10 +2,10 @@
 
 use tokio_util::sync::CancellationToken;
 
-use crate::files::alarm::Alarm;
-use crate::files::output::OutputStream;
 use crate::tui::state_folder::StateFolder;
 use epaxos_core::timeline::tree::RunTree;
+use epaxos_files::alarm::Alarm;
+use epaxos_files::output::OutputStream;
 use epaxos_screens::FailedTest;
 use epaxos_screens::RunKind;
 use epaxos_screens::cells::theme::Theme;

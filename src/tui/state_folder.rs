@@ -15,10 +15,11 @@ use anyhow::Context;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::files::FileKind;
-use crate::files::atomic::{self, IfExists, Readers};
-use epaxos_core::observe::count::size;
 use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_files::FileKind;
+use epaxos_files::atomic;
+use epaxos_files::atomic::{IfExists, Readers};
+use epaxos_observe::text::count::size;
 use epaxos_screens::Monitor;
 use epaxos_screens::Prompt;
 use epaxos_screens::Wins;

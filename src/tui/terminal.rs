@@ -20,8 +20,9 @@ use ratatui::crossterm::terminal::{
 };
 use rustix::termios::{QueueSelector, tcflush};
 
-use crate::files::streams::{self, Blocking};
 use crate::tui::canvas::Canvas;
+use epaxos_files::streams;
+use epaxos_files::streams::Blocking;
 use epaxos_screens::app::App;
 use epaxos_screens::chrome::render;
 

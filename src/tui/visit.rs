@@ -4,11 +4,11 @@ use std::env;
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
-use crate::files::output::write_numbered;
 use crate::tui::state_folder::{RunSource, StateFolder, UserState};
 use crate::tui::{MonitorOptions, environment};
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::count::counted;
+use epaxos_files::output::write_numbered;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::text::count::counted;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::Prompt;
@@ -126,9 +126,9 @@ fn saved_part(monitor: &Monitor) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::ClusterEvent;
-    use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
     use epaxos_core::timeline::tree::BranchId;
+    use epaxos_observe::events::cluster_event::ClusterEvent;
+    use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
     use epaxos_protocol::id::ReplicaId;
     use epaxos_protocol::time::Time;
 

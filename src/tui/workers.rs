@@ -10,9 +10,9 @@ use futures::executor::block_on;
 use ratatui::buffer::Buffer;
 use tokio::sync::mpsc;
 
-use crate::files::output::{Claim, IfExists, WriteError, write_numbered};
 use crate::tui::clipboard::{copy_request, copy_with_tool};
-use epaxos_core::observe::count::counted;
+use epaxos_files::output::{Claim, IfExists, WriteError, write_numbered};
+use epaxos_observe::text::count::counted;
 use epaxos_screens::Task;
 use epaxos_screens::TaskResult;
 use epaxos_screens::Ticket;
@@ -206,9 +206,9 @@ fn write(file: &str, replace: bool, text: &str, replacing: &str) -> Result<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::export::{Format, export};
-    use epaxos_core::observe::cluster_event::ClusterConfig;
-    use epaxos_core::observe::view::View;
+    use epaxos_analysis::export::{Format, export};
+    use epaxos_observe::events::cluster_event::ClusterConfig;
+    use epaxos_observe::view::View;
     use epaxos_screens::exporting::ExportFormat;
 
     #[test]

@@ -1,8 +1,5 @@
 //! A branch can be restored from each of its text formats.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::replay_step::ReplayInput;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
@@ -13,6 +10,9 @@ use epaxos_core::timeline::digest::Digests;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_core::timeline::what_if::StepChange;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::replay_step::ReplayInput;
 use epaxos_protocol::id::ReplicaId;
 use proptest::prelude::*;
 

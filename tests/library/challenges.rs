@@ -1,15 +1,15 @@
 //! Challenges: the built-in ones can be won in several ways, the run decides, and a removed rule does no harm.
 
+use epaxos_analysis::check::Property;
+use epaxos_analysis::export::html;
 use epaxos_core::challenge::attempt::{Attempt, Ending};
 use epaxos_core::challenge::{CHALLENGES, Challenge};
-use epaxos_core::check::Property;
-use epaxos_core::export::html;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
-use epaxos_core::observe::replay_step::ReplayStep;
 use epaxos_core::timeline::branch_format::{BranchFormat, token};
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_core::{Checker, Cluster, ClusterConfig, ScriptCommand, SimulatedCluster};
+use epaxos_observe::events::replay_step::ReplayStep;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::removed::RemovedRule;

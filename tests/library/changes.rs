@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::panic::catch_unwind;
 
-use epaxos_core::check::RunChecker;
-use epaxos_core::check::recorded::Recording;
-use epaxos_core::control::cluster::Cluster;
+use epaxos_analysis::check::RunChecker;
+use epaxos_analysis::check::recorded::Recording;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation::check_random_run;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
 use epaxos_protocol::host::panic_text;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;

@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use epaxos_core::check::fact::{Fact, Record};
-use epaxos_core::check::{Checker, Property};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_analysis::check::fact::{Fact, Record};
+use epaxos_analysis::check::{Checker, Property};
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Command, Operation, Outcome, Payload, RequestId};
 use epaxos_protocol::event::CommandResult;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use epaxos_core::check::{DecisionChecker, Property, RunChecker};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{ClusterConfig, Step};
+use epaxos_analysis::check::{DecisionChecker, Property, RunChecker};
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Step};
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::Quorums;

@@ -8,12 +8,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use epaxos_core::check::Property;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_analysis::check::Property;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;

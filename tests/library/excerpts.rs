@@ -1,16 +1,16 @@
 //! A monitor sees a bounded part of a large replica, and does not replay from it.
 
-use epaxos_core::check::RunChecker;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{
-    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
-};
-use epaxos_core::observe::encoding::{decode, encode};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::check::RunChecker;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::branch_format::BranchFormat;
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::{BranchId, Ended, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{
+    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
+};
+use epaxos_observe::events::encoding::{decode, encode};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::retention::Retention;

@@ -10,13 +10,13 @@ mod shiviz;
 mod table;
 mod typed;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::export::{Format, export};
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::View;
 
 use crate::size::sample;
 

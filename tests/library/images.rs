@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{Effect, ShownState};
-use epaxos_core::observe::encoding::{decode, encode};
-use epaxos_core::observe::network::HeldBy;
-use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{Effect, ShownState};
+use epaxos_observe::events::encoding::{decode, encode};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::network::conditions::HeldBy;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::image::{ReplicaImage, StageImage};

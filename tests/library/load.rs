@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{ClusterConfig, StepInput};
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, StepInput};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
@@ -24,7 +24,7 @@ fn run(replicas: usize, script: &str) -> (SimulatedCluster, Vec<String>) {
 }
 
 fn proposals(cluster: &SimulatedCluster) -> Vec<(Time, ReplicaId, Operation)> {
-    let proposal = |step: &epaxos_core::observe::cluster_event::Step| match &step.input {
+    let proposal = |step: &epaxos_observe::events::cluster_event::Step| match &step.input {
         StepInput::Propose(commands) => {
             Some((step.now, step.replica, commands[0].operation.clone()))
         }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::panic::catch_unwind;
 
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::sim::plan::{DiskModel, Plan};
 use epaxos_core::sim::simulation::random_run;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::host::panic_text;
 use epaxos_protocol::rules::Rules;

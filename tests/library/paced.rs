@@ -2,18 +2,18 @@
 
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::slow_motion::SlowMotion;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::{Order, ScriptRequest};
 use epaxos_core::sim::cluster::paced::PacedCluster;
 use epaxos_core::timeline::branch_format::{known, recording};
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::slow_motion::SlowMotion;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 
 use crate::size::scaled;

@@ -1,15 +1,15 @@
 //! `epaxos-tui check` on trace files. It accepts every trace that the program writes, even if the
 //! trace is cut off, and rejects an invalid line with an error message that names the field.
 
-use epaxos_core::check::Property;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::check::Property;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::{Listing, Operation, Transaction};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;

@@ -1,10 +1,10 @@
 //! A command that fails changes nothing.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 
 /// `@` stands for a random replica, which may not exist.
 const COMMANDS: &str = "pause; pause; run; burst 7; burst 9 conflict=50; put x 1 at=@; batch 'put x 2' 'get y' at=@; \

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_protocol::command::{Key, Operation, Payload};
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
@@ -276,7 +276,7 @@ fn long_random_schedules_cover_the_protocol() {
     use proptest::test_runner::TestRunner;
 
     let mut runner = TestRunner::deterministic();
-    let mut total = epaxos_core::observe::counters::Counters::default();
+    let mut total = epaxos_observe::metrics::counters::Counters::default();
     for _ in 0..60 {
         let actions =
             proptest::collection::vec(action(), 80..160).new_tree(&mut runner).unwrap().current();

@@ -1,14 +1,14 @@
 //! The schedule search finds a schedule that makes a condition true.
 
-use epaxos_core::check::Checker;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::replay_step::ReplayStep;
+use epaxos_analysis::check::Checker;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome, ShortestAmong};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::replay_step::ReplayStep;
 use epaxos_protocol::rules::Rules;
 use epaxos_screens::Row;
 use epaxos_screens::completion::{KnownNames, candidates};

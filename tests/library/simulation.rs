@@ -2,9 +2,7 @@
 
 use std::ops::Range;
 
-use epaxos_core::check::Checker;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_analysis::check::Checker;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
@@ -12,6 +10,8 @@ use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::pairs::Forgetting;
 use epaxos_core::sim::plan::{DiskModel, Plan};
 use epaxos_core::sim::simulation::{check_random_run, random_run, replay};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::rules::Rules;

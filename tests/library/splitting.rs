@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_core::explain::explain;
-use epaxos_core::explain::question::{About, Question};
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::explain;
+use epaxos_analysis::explain::question::{About, Question};
 use epaxos_core::script::topology::named;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::{Listing, Operation, Transaction};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::host::Restartable;

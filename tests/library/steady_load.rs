@@ -121,7 +121,7 @@ fn the_clients_of_the_others_hardly_notice_a_dead_replica() {
             ..ClusterOptions::embedded(replicas)
         };
         let mut conditions = options.network_conditions();
-        let delay = epaxos_core::observe::links::Delay::fixed(Duration::from_millis(1));
+        let delay = epaxos_observe::network::links::Delay::fixed(Duration::from_millis(1));
         conditions.link_delays.set(None, delay);
         let config = options.config(vec![String::new(); replicas]).unwrap();
         let mut cluster = ClosedLoop::open(&config, conditions, replicas, Duration::from_millis(3));

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use epaxos_core::observe::encoding::{encode, try_decode};
 use epaxos_core::sim::plan::Plan;
+use epaxos_observe::events::encoding::{encode, try_decode};
 use epaxos_protocol::command::{Command, Payload, RequestId, Sweep, Transaction};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{DurableStore, StoredState};

@@ -54,7 +54,7 @@ fn each_long_test_has_its_prefix() {
     }
 }
 
-/// Files outside `src/files` and `src/inbox` that open files themselves, with the reason.
+/// Files outside `crates/files/src` and `crates/grade/src/inbox` that open files themselves, with the reason.
 const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/interrupt.rs", "reads the state of the process from /proc"),
     ("replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
@@ -68,8 +68,8 @@ const OPENS_FILES: &[(&str, &str)] = &[
     ("tui/state_folder.rs", "lists and replaces its own files, which no user names"),
 ];
 
-/// `src/files` applies the same rules to all files that a user names: encoding, size, and no output
-/// over an input. `src/inbox` unpacks the work of a class, which no user names file by file.
+/// `crates/files/src` applies the same rules to all files that a user names: encoding, size, and no output
+/// over an input. `crates/grade/src/inbox` unpacks the work of a class, which no user names file by file.
 #[test]
 fn one_module_opens_files() {
     let calls =

@@ -1,8 +1,5 @@
 //! Time travel and branches reproduce past states exactly.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{ClusterConfig, StepInput};
-use epaxos_core::observe::view::View;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::branch_format::recording;
@@ -10,6 +7,9 @@ use epaxos_core::timeline::digest::Digests;
 use epaxos_core::timeline::saved_run::{Bookmarks, SavedRun};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_core::timeline::what_if::StepChange;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, StepInput};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use proptest::prelude::*;

@@ -4,17 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use epaxos_core::check::recorded;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{
-    ClusterConfig, ClusterEvent, Effect, ShownState, Step, StepInput,
-};
-use epaxos_core::observe::schema;
-use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::check::recorded;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{
+    ClusterConfig, ClusterEvent, Effect, ShownState, Step, StepInput,
+};
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::text::schema;
+use epaxos_observe::view::View;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
 use epaxos_protocol::host::Restartable;

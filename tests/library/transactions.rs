@@ -1,13 +1,13 @@
 //! The record of named writes keeps the results of transactions, and random runs reach them.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation::random_run;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::stored_writes::KEPT_READ_BYTES_MAX;

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use epaxos_core::check::Checker;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use epaxos_core::observe::edges::{EdgeLimits, dependencies};
+use epaxos_analysis::check::Checker;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_observe::view::edges::{EdgeLimits, dependencies};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::log_size::LogSize;

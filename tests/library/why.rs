@@ -3,18 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::explain::answer::{Answer, ClauseLink};
-use epaxos_core::explain::explain;
-use epaxos_core::explain::question::{About, Question};
-use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::answer::{Answer, ClauseLink};
+use epaxos_analysis::explain::explain;
+use epaxos_analysis::explain::question::{About, Question};
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
+use epaxos_observe::view::View;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::retention::Retention;
 

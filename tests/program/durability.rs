@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use epaxos_core::check::linearization::{Call, OrderVerdict, verdict};
+use epaxos_analysis::check::linearization::{Call, OrderVerdict, verdict};
 use epaxos_protocol::command::{Operation, Outcome};
 use tokio::runtime::Runtime;
 use tonic::Code;

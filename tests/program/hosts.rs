@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use epaxos_core::check::linearization::{OrderVerdict, verdict};
+use epaxos_analysis::check::linearization::{OrderVerdict, verdict};
 use epaxos_server::Credentials;
 use tokio::runtime::{Handle, Runtime};
 use tokio::task::JoinHandle;

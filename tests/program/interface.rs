@@ -9,8 +9,8 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
 
-use epaxos_core::observe::schema::EVENTS;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::text::schema::EVENTS;
 use serde_json::Value;
 
 use crate::released::{output, released};

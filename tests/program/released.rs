@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use epaxos_core::observe::former_names::Named;
+use epaxos_observe::text::former_names::Named;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::replica::standalone::stored_members;
 use serde_json::Value;

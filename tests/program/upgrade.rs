@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use epaxos_core::check::linearization::{OrderVerdict, verdict};
+use epaxos_analysis::check::linearization::{OrderVerdict, verdict};
 use tokio::runtime::Runtime;
 use tonic::transport::Endpoint;
 

@@ -1,9 +1,9 @@
 //! Random runs with faults.
 
-use epaxos_core::control::cluster::Cluster;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
 use epaxos_protocol::id::ReplicaId;
 use proptest::prelude::*;
 

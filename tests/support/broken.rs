@@ -8,12 +8,12 @@ use std::io;
 use std::path::Path;
 use std::process::{self, Command, Stdio};
 
+use epaxos_files::config::Config;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::Rules;
 use epaxos_server::ClusterOptions;
 use epaxos_server::replica::standalone::Standalone;
 use epaxos_tui::cli;
-use epaxos_tui::config::Config;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::support::mutations;

@@ -7,12 +7,12 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::timeline::branch_format::of_token;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;

@@ -2,15 +2,15 @@
 
 use std::sync::{Arc, Mutex};
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::{BranchFormat, known};
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::embedded::EmbeddedCluster;

@@ -4,12 +4,12 @@ use std::error::Error;
 use std::fmt::Write;
 use std::time::Duration;
 
-use epaxos_core::check::Checker;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_analysis::check::Checker;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::command::text;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{Replica, ReplyOn};

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_core::sim::replicas::Replicas;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::id::ReplicaId;

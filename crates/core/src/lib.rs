@@ -27,30 +27,21 @@
 
 #![warn(unreachable_pub)]
 
-// A cluster: `sim` simulates one, and `observe` builds the view of any from its events.
-pub mod observe;
-pub mod sim;
-
-// Analysis: `check` verifies the properties of a run, `explain` answers "why" questions, and `export` converts a run
-// for other programs.
-pub mod check;
-pub mod explain;
-pub mod export;
-
-// Control: `control` is the interface of any cluster, and `script` the command language for it. `timeline` records and
-// replays runs, and creates branches.
-pub mod control;
+// `sim` simulates a cluster. `script` is the command language for any cluster. `timeline` records and replays runs, and
+// creates branches.
 pub mod script;
+pub mod sim;
 pub mod timeline;
 
 // Teaching: `lesson` plays lessons, and `challenge` judges the moves of a learner.
 pub mod challenge;
 pub mod lesson;
 
-pub use self::check::{Checker, Property, Violation};
-pub use self::control::cluster::Cluster;
-pub use self::observe::{cluster_event::ClusterConfig, view::View};
 pub use self::script::{command::ScriptCommand, file::Script, session::Session};
 pub use self::sim::cluster::SimulatedCluster;
 pub use self::sim::plan::Plan;
 pub use self::sim::simulation::{Finding, SimulationRun, check_random_run};
+pub use epaxos_analysis::check::{Checker, Property, Violation};
+pub use epaxos_observe::control::cluster::Cluster;
+pub use epaxos_observe::events::cluster_event::ClusterConfig;
+pub use epaxos_observe::view::View;

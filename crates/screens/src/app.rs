@@ -31,7 +31,7 @@ use crate::screens::layout::Layout;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::overlay::output::CommandOutput;
 use crate::widgets::prompt::Prompt;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -22,7 +22,7 @@ use crate::cells::glyphs;
 use crate::command::front_end::FrontEnd;
 use crate::command::offer::Offer;
 use crate::screens::layout::{Layout, MIN_SIZE};
-use epaxos_core::observe::count::counted;
+use epaxos_observe::text::count::counted;
 
 /// Draws the whole screen.
 pub fn render(frame: &mut Frame, app: &App) {

@@ -32,7 +32,7 @@ use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::prompt::pasted_lines;
-use epaxos_core::observe::count::counted;
+use epaxos_observe::text::count::counted;
 use std::time::Duration;
 
 impl App {

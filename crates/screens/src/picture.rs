@@ -12,7 +12,7 @@ use unicode_width::UnicodeWidthStr;
 use crate::app::App;
 use crate::cells::theme::{Theme, fixed_color};
 use crate::chrome::to_buffer;
-use epaxos_core::export::html::escape;
+use epaxos_analysis::export::html::escape;
 
 /// Draws the screen into a buffer.
 pub fn of(app: &App) -> Buffer {

@@ -27,10 +27,10 @@ use crate::model::monitor::Monitor;
 use crate::model::wins::Wins;
 use crate::plain::course::{Told, steps};
 use crate::plain::turn::{Turn, Wait, describe_open};
-use epaxos_core::control::free_run::FREE_RUN_MAX;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::view::View;
+use epaxos_observe::control::free_run::FREE_RUN_MAX;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::view::View;
 
 /// A monitor without a screen. Its front end passes lines and reports, and then takes the lines to print and
 /// the requests to the cluster.

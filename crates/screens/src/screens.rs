@@ -32,9 +32,9 @@ use crate::panes::trace::TracePane;
 use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
 use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
 use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
-use epaxos_core::explain::answer::ClauseLink;
-use epaxos_core::explain::joined_ballots;
-use epaxos_core::export::space_time::DiagramPart;
+use epaxos_analysis::explain::answer::ClauseLink;
+use epaxos_analysis::explain::joined_ballots;
+use epaxos_analysis::export::space_time::DiagramPart;
 
 pub use crate::screens::all_panes::Panes;
 

@@ -1,7 +1,7 @@
 //! The effects that leave the page: copied text and downloads.
 
 use crate::{host, wins};
-use epaxos_core::observe::count::counted;
+use epaxos_observe::text::count::counted;
 use epaxos_screens::exporting::Export;
 use epaxos_screens::{App, UiEffect, picture};
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use epaxos_core::ClusterConfig;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::sim::cluster::paced::PacedCluster;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_screens::{App, ScreenEvent, UiEffect};
 
 pub(crate) struct Run {

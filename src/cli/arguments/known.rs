@@ -6,9 +6,9 @@ use std::ffi::OsStr;
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Command, Error};
 
-use crate::grade::suites::SUITES;
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
+use epaxos_grade::suites::SUITES;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// A parser that behaves like `P` and also lists known values.
@@ -75,7 +75,7 @@ pub(crate) const EXPORTS: [&str; 8] =
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::export::Format;
+    use epaxos_analysis::export::Format;
 
     #[test]
     fn known_values_match_the_accepted_ones() {

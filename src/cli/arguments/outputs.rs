@@ -8,7 +8,7 @@ use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 
 use crate::cli::arguments::known::{EXPORTS, KnownValues};
-use epaxos_core::export::{Format, UnknownFormat, check_file_name};
+use epaxos_analysis::export::{Format, UnknownFormat, check_file_name};
 use epaxos_core::timeline::branch_format::BranchFormat;
 
 /// The output files of a run.

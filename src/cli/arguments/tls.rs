@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::files::{FileKind, read_bytes};
+use epaxos_files::{FileKind, read_bytes};
 use epaxos_server::security::credentials::Credentials;
 
 /// The options for TLS.

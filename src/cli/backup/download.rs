@@ -12,7 +12,7 @@ use crate::cli::arguments::backup::BackupArguments;
 use crate::cli::backup::progress::Progress;
 use crate::cli::cluster_options::read_config;
 use crate::cli::resources;
-use crate::files::streams::Blocking;
+use epaxos_files::streams::Blocking;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::client::find_members;
 use epaxos_server::net::backup::take_backup;

@@ -8,7 +8,7 @@ use anyhow::{Context, bail};
 
 use crate::cli::backup::progress::Progress;
 use crate::cli::error::UsageError;
-use crate::files::streams::Blocking;
+use epaxos_files::streams::Blocking;
 use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::net::backup_file::{BackupHeader, BackupItem, BackupWriter};

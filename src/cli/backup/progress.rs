@@ -6,7 +6,7 @@ use indicatif::ProgressBar;
 
 use crate::cli::interrupt::{Interrupt, Interrupted};
 use crate::cli::terminal;
-use crate::files::streams;
+use epaxos_files::streams;
 
 /// Shows the progress of work that a signal may end. Dropping it removes the bar.
 pub(crate) struct Progress {

@@ -16,15 +16,15 @@ use crate::cli::grade::starter::files::write_to;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{notify, print, warn_about};
 use crate::cli::resources;
-use crate::files::output::{Claim, IfExists, OutputFile, temporary_folder};
-use crate::files::streams;
-use crate::grade::class::Class;
-use crate::grade::gradebook::Gradebook;
-use crate::grade::sandbox::{Sandbox, check_support};
-use crate::grade::submission::{Submission, Submissions, distinct};
-use crate::grade::{StartCommand, kill_all};
-use crate::inbox::{Inbox, LACKS_STUDENTS, Notes, Room};
-use epaxos_core::observe::count::counted;
+use epaxos_files::output::{Claim, IfExists, OutputFile, temporary_folder};
+use epaxos_files::streams;
+use epaxos_grade::class::Class;
+use epaxos_grade::gradebook::Gradebook;
+use epaxos_grade::inbox::{Inbox, LACKS_STUDENTS, Notes, Room};
+use epaxos_grade::sandbox::{Sandbox, check_support};
+use epaxos_grade::submission::{Submission, Submissions, distinct};
+use epaxos_grade::{StartCommand, kill_all};
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::command::shown;
 
 /// Runs all submissions through all scenarios, and prints and writes the gradebook.

@@ -5,9 +5,9 @@ use std::path::Path;
 use crate::cli::error::{UsageError, check_unambiguous};
 use crate::cli::learn;
 use crate::cli::output::warn_about;
-use crate::grade::scenario::Scenario;
-use crate::grade::suites::Suite;
-use crate::inbox::is_archive_name;
+use epaxos_grade::inbox::is_archive_name;
+use epaxos_grade::scenario::Scenario;
+use epaxos_grade::suites::Suite;
 
 /// Reads a suite or a lesson. Refuses a lesson that external replicas cannot follow.
 pub(crate) fn read(word: &Path) -> anyhow::Result<Scenario> {

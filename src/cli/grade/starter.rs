@@ -10,7 +10,7 @@ use clap::ValueEnum;
 
 use crate::cli::error::UsageError;
 use crate::cli::output::print;
-use crate::grade::starter::Language;
+use epaxos_grade::starter::Language;
 use epaxos_protocol::command::shown;
 
 /// Writes a starter, unless that would replace a file.

@@ -7,10 +7,12 @@ use anyhow::Context;
 use tempfile::NamedTempFile;
 
 use crate::cli::homework::runs;
-use crate::files::{FileKind, ReadError, read_bytes};
-use crate::inbox::{Content, Item, MAY_BE_CLASS, Naming, Notes, Opener, Room, listed, printable};
-use epaxos_core::observe::count::size;
 use epaxos_core::timeline::tree::RunTree;
+use epaxos_files::{FileKind, ReadError, read_bytes};
+use epaxos_grade::inbox::{
+    Content, Item, MAY_BE_CLASS, Naming, Notes, Opener, Room, listed, printable,
+};
+use epaxos_observe::text::count::size;
 
 /// A run in a file or in an argument.
 pub(crate) struct Found {

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 
 use crate::cli::error::ComparisonFailed;
 use crate::cli::output::{print, print_bytes};
-use epaxos_core::observe::count::{counted, size};
+use epaxos_observe::text::count::{counted, size};
 use epaxos_protocol::command::shown::quoted;
 use epaxos_protocol::command::{
     ANSWER_BYTES_MAX, Command, Operation, Outcome, Page, Transaction, TransactionResult, Value,

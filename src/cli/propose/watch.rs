@@ -12,7 +12,7 @@ use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::error::conflict;
 use crate::cli::output::{print, reader_has_left};
 use crate::cli::propose::answer::{Form, entry};
-use crate::files::streams;
+use epaxos_files::streams;
 use epaxos_protocol::command::{Value, text};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::node::{ResetReason, WatchUpdate};

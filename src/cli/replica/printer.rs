@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use crate::cli::background_writer::BackgroundWriter;
-use epaxos_core::observe::cluster_event::{Effect, Step};
+use epaxos_observe::events::cluster_event::{Effect, Step};
 use epaxos_protocol::message::Envelope;
 
 /// Prints one line per sent message.

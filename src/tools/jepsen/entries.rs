@@ -2,7 +2,7 @@
 
 use crate::tools::jepsen::datum::{Datum, read_edn};
 use crate::tools::jepsen::form::{Form, is_operation, message, split, without_title};
-use epaxos_core::observe::json_error::name_comment;
+use epaxos_observe::text::json_error::name_comment;
 
 /// The request of an operation, its end, or a fault.
 pub(super) struct Entry {

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::files::fields::AnyCase;
 use crate::tools::order::Committed;
-use epaxos_core::observe::json_error::name_comment;
+use epaxos_files::fields::AnyCase;
+use epaxos_observe::text::json_error::name_comment;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Command, Key, Operation, Payload, RequestId};
 use epaxos_protocol::id::{InstanceId, ParseIdError, REPLICAS_MAX, ReplicaId};

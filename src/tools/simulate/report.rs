@@ -7,10 +7,10 @@ use serde_json::{Map, Value, json};
 
 use crate::tools::simulate::kinds::ViolationKind;
 use crate::tools::simulate::{Failure, SearchReport};
-use epaxos_core::observe::count::counted;
 use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::coverage::Coverage;
 use epaxos_core::sim::pairs::Forgetting;
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::event::Rule;
 
 impl SearchReport {

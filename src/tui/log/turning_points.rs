@@ -2,8 +2,8 @@
 
 use tracing::{info, warn};
 
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::ReplicaId;

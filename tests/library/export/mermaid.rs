@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::cluster_event::StepInput;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::export::{Format, export};
+use epaxos_observe::events::cluster_event::StepInput;
+use epaxos_observe::view::View;
 
 /// A statement.
 enum Statement {

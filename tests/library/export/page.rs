@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::export::{Format, export};
+use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::text;
 use serde_json::Value;
 

@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_analysis::export::{Format, export};
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::id::InstanceId;
 use layout::gv::DotParser;
 use layout::gv::parser::ast;

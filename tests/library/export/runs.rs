@@ -3,12 +3,12 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::export::{Format, export};
+use epaxos_observe::view::View;
 use epaxos_tui::tools::metrics;
 use serde_json::Value;
 

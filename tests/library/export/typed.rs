@@ -1,11 +1,11 @@
 //! Every format shows keys and values as the user typed them. The tests read the text of an
 //! operation back as the program for this format shows it.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::export::{Format, export};
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use layout::gv::DotParser;

@@ -5,7 +5,7 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use epaxos_core::control::cluster::Cluster;
+use epaxos_observe::control::cluster::Cluster;
 
 use crate::support::live::{attach, check_replay, converge, perform, record};
 use crate::support::ports::Ports;

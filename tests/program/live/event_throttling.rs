@@ -4,12 +4,12 @@ use std::fmt::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_core::check::Checker;
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::check::Checker;
+use epaxos_observe::control::backlog::Backlog;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::retention::Retention;

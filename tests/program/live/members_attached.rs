@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use assert_cmd::Command;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Member};
 use epaxos_protocol::id::ReplicaId;

@@ -2,16 +2,16 @@
 
 use std::sync::{Arc, Mutex};
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::replay_step::ExpectedStep;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::reader::{Difference, NotARecording, Recorded};
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::replay_step::ExpectedStep;
+use epaxos_observe::view::View;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{LiveCluster, Rerun};
 use epaxos_tui::tools::simulate::SimulationSearch;

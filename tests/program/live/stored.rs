@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::{BranchFormat, known};
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Value;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::live::cluster::{LiveCluster, RerunError};

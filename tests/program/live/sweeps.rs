@@ -1,11 +1,11 @@
 //! Replicas that communicate over gRPC propose sweeps, and the monitor follows them.
 
-use epaxos_core::control::cluster::Cluster;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::BranchFormat;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::cluster::Cluster;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::thresholds::Thresholds;
 use epaxos_server::ClusterOptions;

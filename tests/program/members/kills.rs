@@ -6,9 +6,9 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
 
-use epaxos_core::check::linearization::{OrderVerdict, verdict};
-use epaxos_core::observe::filter::Filter;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_analysis::check::linearization::{OrderVerdict, verdict};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::filter::Filter;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use epaxos_server::live::remote::{AttachOptions, RemoteCluster};

@@ -1,6 +1,6 @@
 //! The log screen with the log of the program.
 
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_tui::tui::log_pane;
 

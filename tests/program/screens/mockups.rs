@@ -8,12 +8,12 @@ use std::collections::VecDeque;
 use std::path::Path;
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::service::ScriptRequest;
 use epaxos_core::script::service::Service;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::app::App;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::theme::Theme;

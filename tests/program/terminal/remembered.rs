@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::{env, fs};
 
 use epaxos_core::ClusterConfig;
-use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 use epaxos_screens::pane_key::LogKey;

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use crate::challenge::Challenge;
 use crate::challenge::attempt::{Attempt, steps_of};
-use crate::control::cluster::Cluster;
 use crate::lesson::LessonError;
-use crate::observe::count::counted;
-use crate::observe::network::NetworkConditions;
 use crate::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::text::count::counted;
 
 impl Challenge {
     /// Checks that the solution wins with allowed moves, and that a cluster left to itself does not.

@@ -1,10 +1,10 @@
 //! The parts of a goal and its near misses, in the terms of `expect`, `find` and the checker.
 
-use crate::check::Property;
-use crate::control::cluster::Cluster;
 use crate::lesson::expectation::Expectation;
 use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::goal::Goal;
+use epaxos_analysis::check::Property;
+use epaxos_observe::control::cluster::Cluster;
 
 /// A sentence for the learner, and the conditions under which it is true.
 #[derive(Clone, Debug, PartialEq, Eq)]

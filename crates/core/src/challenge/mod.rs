@@ -20,8 +20,8 @@ pub mod real_rule;
 
 use crate::challenge::goal::GoalPart;
 use crate::challenge::moves::AllowedMove;
-use crate::explain::question::Question;
 use crate::lesson::{Lesson, LessonStep, TextLine};
+use epaxos_analysis::explain::question::Question;
 use epaxos_protocol::rules::removed::RemovedRule;
 
 /// A parsed challenge.

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
-use crate::observe::view::View;
 use crate::script::command::ScriptCommand;
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;

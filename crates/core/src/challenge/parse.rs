@@ -4,11 +4,11 @@
 use crate::challenge::goal::GoalPart;
 use crate::challenge::moves::AllowedMove;
 use crate::challenge::{Challenge, text_of};
-use crate::explain::question::Question;
 use crate::lesson::near_miss::{resembled_setting, typed_arrows};
 use crate::lesson::{Lesson, LessonError, LessonStep};
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::timeline::goal::Goal;
+use epaxos_analysis::explain::question::Question;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::removed::RemovedRule;
 

@@ -1,11 +1,11 @@
 //! Repeats an attempt with the rule that its challenge has removed, to find where that rule acts.
 
 use crate::challenge::attempt::Attempt;
-use crate::control::cluster::Cluster;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::replay_step::ReplayStep;
-use crate::observe::trace::TraceLine;
 use crate::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::replay_step::ReplayStep;
+use epaxos_observe::events::trace::TraceLine;
 use epaxos_protocol::rules::Rules;
 
 /// The first step of an attempt that has other effects under the real rule.

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::control::cluster::Cluster;
-use crate::observe::former_names::former_wording;
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::script::session::Session;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::text::former_names::former_wording;
 
 /// A claim that a number of lines from a source contain a text.
 #[derive(Clone, Debug, PartialEq, Eq)]

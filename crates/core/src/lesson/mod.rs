@@ -21,8 +21,8 @@ pub mod side_pane;
 
 use crate::lesson::expectation::Expectation;
 use crate::lesson::side_pane::SidePane;
-use crate::observe::cluster_event::ClusterConfig;
 use crate::script::command::ScriptCommand;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 
 pub use crate::lesson::markup::{Emphasis, TextLine};
 

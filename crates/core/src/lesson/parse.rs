@@ -7,8 +7,8 @@ use crate::lesson::markup::join;
 use crate::lesson::near_miss::{near_miss, typed_arrows};
 use crate::lesson::side_pane::{self, SidePane};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
-use crate::observe::cluster_event::ClusterConfig;
 use crate::script::typed::TypedLine;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums};
 use epaxos_protocol::replica::{HOLD_AFTER_MAX, ReplyOn};
 

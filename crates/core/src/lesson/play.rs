@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use crate::check::Checker;
-use crate::control::cluster::Cluster;
 use crate::lesson::expectation::Expectation;
 use crate::lesson::{Lesson, LessonError, LessonQuestion, LessonStep};
-use crate::observe::cluster_event::ClusterEvent;
-use crate::observe::count::counted;
 use crate::script::session::Session;
 use crate::sim::cluster::SimulatedCluster;
+use epaxos_analysis::check::Checker;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::text::count::counted;
 
 /// The cluster after a step, and the output of the step.
 #[derive(Clone, Debug)]

@@ -4,19 +4,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::control::cluster::ProposedOperation;
-use crate::control::pending_input::PendingInput;
-use crate::explain::question::Question;
-use crate::observe::filter::Filter;
-use crate::observe::links::{Delay, LinkId};
-use crate::observe::load::LoadSettings;
-use crate::observe::query::Query;
-use crate::observe::slow_motion::SlowMotion;
-use crate::observe::topology::Topology;
+use epaxos_analysis::explain::question::Question;
+use epaxos_observe::control::cluster::ProposedOperation;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::filter::Filter;
+use epaxos_observe::network::links::{Delay, LinkId};
+use epaxos_observe::network::load::LoadSettings;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::network::slow_motion::SlowMotion;
+use epaxos_observe::network::topology::Topology;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
-pub use crate::control::burst::Burst;
-pub use crate::control::members::MemberChange;
+pub use epaxos_observe::control::burst::Burst;
+pub use epaxos_observe::control::members::MemberChange;
 
 /// A command of the script language. It prints as a line that parses to it.
 #[derive(Clone, Debug, PartialEq, Eq)]

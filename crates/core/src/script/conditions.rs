@@ -1,11 +1,11 @@
 //! Converts network conditions to script commands and back, for recordings.
 
-use crate::observe::links::{LinkId, PerLink};
-use crate::observe::network::NetworkConditions;
 use crate::script::command::ScriptCommand;
 use crate::script::faults::{self, check_rule_count};
 use crate::script::topology;
 use crate::script::words::delay_word;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::links::{LinkId, PerLink};
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the commands that create these conditions in a new cluster. Omits breakpoints, because

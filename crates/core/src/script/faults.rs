@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::observe::links::{Delay, LinkId};
-use crate::observe::network::NetworkConditions;
 use crate::script::command::{NetworkChange, Scope};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 

@@ -11,12 +11,12 @@ use std::sync::LazyLock;
 
 use clap::{FromArgMatches, Subcommand};
 
-use crate::observe::quoting::Word;
 use crate::script::command::ScriptCommand;
 use crate::script::command::WatchRequest;
 use crate::script::grammar::syntax::{Syntax, TextSyntax};
 use crate::script::operations;
 use crate::script::words::command_name;
+use epaxos_observe::text::quoting::Word;
 
 /// An invalid line, with the reason as one sentence.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

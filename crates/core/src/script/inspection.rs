@@ -1,19 +1,19 @@
 //! The output of the commands that only print.
 
-use crate::control::cluster::Cluster;
-use crate::control::pending_input::PendingInput;
-use crate::control::proposals::Proposal;
-use crate::control::request::ScriptResult;
-use crate::explain::question::Question;
-use crate::explain::{explain, is_known, sentence, waits_for};
-use crate::observe::log::Log;
-use crate::observe::trace::TraceLine;
-use crate::observe::view::View;
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::script::load;
 use crate::script::members;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
+use epaxos_analysis::explain::question::Question;
+use epaxos_analysis::explain::{explain, is_known, sentence, waits_for};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::control::proposals::Proposal;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::events::log::Log;
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::text;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;

@@ -2,11 +2,11 @@
 
 use std::str::FromStr;
 
-use crate::control::cluster::Cluster;
-use crate::control::load::LoadProgress;
-use crate::observe::count::counted;
-use crate::observe::load::LoadRate;
 use crate::script::words::percent;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::load::LoadProgress;
+use epaxos_observe::network::load::LoadRate;
+use epaxos_observe::text::count::counted;
 
 /// The first argument of `load`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

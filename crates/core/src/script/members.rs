@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::control::cluster::Cluster;
-use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
-use crate::control::request::ScriptResult;
-use crate::observe::view::View;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::members::{MemberChange, PlannedChange, fresh_incarnation};
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::view::View;
 use epaxos_protocol::epoch::{Incarnation, Membership, Standing};
 use epaxos_protocol::host::HostError;
 use epaxos_protocol::id::ReplicaId;

@@ -18,7 +18,6 @@ mod load;
 mod members;
 pub mod service;
 pub mod session;
-mod slow;
 pub mod stepping;
 pub mod topology;
 pub mod typed;

@@ -1,10 +1,10 @@
 //! The commands that propose one operation: the words of an [`Operation`], then its replica and the name of its request.
 
-use crate::control::cluster::ProposedOperation;
-use crate::observe::quoting::Word;
 use crate::script::command::ScriptCommand;
 use crate::script::grammar::errors::{invalid_word, with_example};
 use crate::script::words::{At, ProposalWord};
+use epaxos_observe::control::cluster::ProposedOperation;
+use epaxos_observe::text::quoting::Word;
 use epaxos_protocol::command::{Listing, Operation};
 
 /// Parses the words after the name of the command.

@@ -8,12 +8,12 @@ mod job;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::control::cluster::Cluster;
-use crate::control::request::{Progress, Report, Request, ScriptResult};
-use crate::control::serving::Serving;
 use crate::script::command::ScriptCommand;
 use crate::script::service::job::Job;
 use crate::script::session::Session;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::{Progress, Report, Request, ScriptResult};
+use epaxos_observe::control::serving::Serving;
 
 pub use crate::script::service::job::Clock;
 

@@ -1,13 +1,13 @@
 //! The commands `step` and `round`, which deliver held messages in their order.
 
-use crate::control::cluster::Cluster;
-use crate::control::pending_input::PendingInput;
-use crate::control::request::ScriptResult;
-use crate::control::stepwise::deliver_with_faults;
-use crate::observe::in_flight::Flight;
-use crate::observe::network::HeldBy;
-use crate::observe::view::View;
 use crate::script::command::StepCount;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::control::stepwise::deliver_with_faults;
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::view::View;
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the messages that `step` delivers, in its order. Rules and delays hold the others. Slow

@@ -12,11 +12,11 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use self::builder::Builder;
-use crate::observe::links::LinkId;
-use crate::observe::series::Stage;
-use crate::observe::topology::{ClosedForm, Topology};
-use crate::observe::view::View;
-use crate::script::words::time_word;
+use epaxos_observe::metrics::series::Stage;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::network::topology::{ClosedForm, Topology};
+use epaxos_observe::text::time::time_word;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::quorum::CLUSTER_SIZES;

@@ -9,13 +9,14 @@ mod signs;
 #[cfg(test)]
 mod tests;
 
-use crate::observe::nearest::nearest;
-use crate::observe::quoting::{self, UNCLOSED, Word};
 use crate::script::command::ScriptCommand;
 use crate::script::grammar::ParseError;
 use crate::script::operations::looks_like_option;
 use crate::script::typed::signs::{closed_words, closing_marks, is_invisible, spellings};
 use crate::script::words::{At, command_name};
+use epaxos_observe::text::nearest::nearest;
+use epaxos_observe::text::quoting;
+use epaxos_observe::text::quoting::{UNCLOSED, Word};
 use epaxos_protocol::command::shown;
 use epaxos_protocol::id::ReplicaId;
 

@@ -1,13 +1,13 @@
 //! The command `watch`: the changes that one replica executes, derived from the observed log.
 
-use crate::observe::cluster_event::StepInput;
-use crate::observe::count::counted;
-use crate::observe::log::{Entry, EntryId};
-use crate::observe::results::{brief, writes};
-use crate::observe::view::View;
 use crate::script::command::WatchRequest;
 use crate::script::grammar::errors::with_example;
 use crate::script::words::At;
+use epaxos_observe::events::cluster_event::StepInput;
+use epaxos_observe::events::log::{Entry, EntryId};
+use epaxos_observe::events::results::{brief, writes};
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::{Listing, Outcome, text};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;

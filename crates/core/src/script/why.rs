@@ -5,9 +5,9 @@ use std::str::FromStr;
 
 use clap::Args;
 
-use crate::explain::question::{About, Question};
-use crate::observe::log::EntryId;
 use crate::script::words::At;
+use epaxos_analysis::explain::question::{About, Question};
+use epaxos_observe::events::log::EntryId;
 use epaxos_protocol::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
 
 /// The arguments of `why`. Their doc comments are help texts.

@@ -5,11 +5,12 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use crate::control::cluster::ProposedOperation;
-use crate::observe::filter::Filter;
-use crate::observe::former_names::Named;
-use crate::observe::links::{Delay, LinkId};
 use crate::script::command::{MessageSelector, NetworkChange, Scope, ScriptCommand, StepCount};
+use epaxos_observe::control::cluster::ProposedOperation;
+use epaxos_observe::network::filter::Filter;
+use epaxos_observe::network::links::{Delay, LinkId};
+use epaxos_observe::text::former_names::Named;
+use epaxos_observe::text::time::time_word;
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
 use epaxos_protocol::message::MessageKind;
@@ -266,11 +267,6 @@ pub(crate) fn delay(text: &str) -> Result<Delay, String> {
         return Ok(Delay { min, max });
     }
     Err("the first time of a range must be shorter, such as 5ms..40ms".to_owned())
-}
-
-/// Formats a time as a word of a command.
-pub fn time_word(time: Duration) -> String {
-    humantime::format_duration(time).to_string().replace(' ', "")
 }
 
 /// Formats a delay as a word of a command.

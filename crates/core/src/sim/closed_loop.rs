@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::observe::cluster_event::{ClusterConfig, Effect, StepInput};
-use crate::observe::network::NetworkConditions;
 use crate::sim::replicas::Replicas;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::command::{Client, Command, Operation, RequestId};
 use epaxos_protocol::event::Reply;
 use epaxos_protocol::id::ReplicaId;

@@ -15,13 +15,13 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::topology::Topology;
 use crate::sim::plan::choice::{member, one_of, random_replica};
 use crate::sim::plan::limits::{
     lower_later_thresholds, random_retention, random_retention_in_bytes, random_sweeps,
     random_thresholds,
 };
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::network::topology::Topology;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};

@@ -4,8 +4,8 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use crate::observe::cluster_event::{ClusterConfig, Step, StepInput};
-use crate::observe::members::ABSENT;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Step, StepInput};
+use epaxos_observe::view::members::ABSENT;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;

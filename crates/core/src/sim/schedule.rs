@@ -2,9 +2,9 @@
 
 use std::fmt::{self, Write};
 
-use crate::control::cluster::ProposedOperation;
-use crate::control::members::MemberChange;
-use crate::observe::cluster_event::ClusterConfig;
+use epaxos_observe::control::cluster::ProposedOperation;
+use epaxos_observe::control::members::MemberChange;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
 use epaxos_protocol::quorum::ReplicaSet;

@@ -30,8 +30,6 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::check::Checker;
-use crate::control::cluster::{ProposedOperation, Proposer};
 use crate::script::command::ScriptCommand;
 use crate::sim::counter::Counter;
 use crate::sim::coverage::Coverage;
@@ -44,6 +42,8 @@ use crate::sim::simulation::flights::Flights;
 use crate::sim::simulation::freezer::Freezer;
 use crate::sim::simulation::lists::Changes;
 use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
+use epaxos_analysis::check::Checker;
+use epaxos_observe::control::cluster::{ProposedOperation, Proposer};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Key;
 use epaxos_protocol::command::Operation;
@@ -59,7 +59,7 @@ use epaxos_protocol::time::Time;
 /// A violation in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The name of the violated property: a [`crate::check::Property`], `INVARIANT`,
+    /// The name of the violated property: a [`epaxos_analysis::check::Property`], `INVARIANT`,
     /// `DURABILITY`, `NODE`, `UNWATCHED`, `LIVENESS` or `STEADY_LOAD`.
     pub property: &'static str,
     /// The evidence, as a sentence.

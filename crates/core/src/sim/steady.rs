@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::links::{Delay, LinkId};
-use crate::observe::network::NetworkConditions;
 use crate::sim::closed_loop::ClosedLoop;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;

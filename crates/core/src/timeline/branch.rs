@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::observe::cluster_event::{Step, StepInput};
-use crate::observe::log::Entry;
-use crate::observe::network::NetworkConditions;
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
-use crate::observe::series::Change;
+use epaxos_observe::events::cluster_event::{Step, StepInput};
+use epaxos_observe::events::log::Entry;
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::metrics::series::Change;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::id::ReplicaId;
 
 /// The identifier of a branch. The tree never reuses it, not even after the branch is deleted.

@@ -5,10 +5,6 @@ use std::fmt::Write;
 
 use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
 
-use crate::control::cluster::{Cluster, ProposedOperation, Proposer};
-use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
-use crate::observe::view::View;
 use crate::script::command::ScriptCommand;
 use crate::script::session::Session;
 use crate::sim::cluster::SimulatedCluster;
@@ -17,6 +13,10 @@ use crate::timeline::packed::Allowance;
 use crate::timeline::packed_run::{self, Refusal, RunLimits};
 use crate::timeline::recorder::Recorder;
 use crate::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_observe::control::cluster::{Cluster, ProposedOperation, Proposer};
+use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::{Client, Command, Outcome};
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;

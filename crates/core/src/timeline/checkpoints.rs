@@ -95,7 +95,7 @@ const KEPT_MAX: usize = 12;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::cluster_event::ClusterConfig;
+    use epaxos_observe::events::cluster_event::ClusterConfig;
 
     #[test]
     fn a_long_replay_leaves_two_copies_and_many_replays_a_dozen() {

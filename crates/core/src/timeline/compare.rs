@@ -4,12 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::explain::sentence;
-use crate::observe::cluster_event::Effect;
-use crate::observe::log::EntryId;
-use crate::observe::trace::TraceLine;
-use crate::observe::view::{InstanceView, View};
 use crate::timeline::equivalence::are_equivalent;
+use epaxos_analysis::explain::sentence;
+use epaxos_observe::events::cluster_event::Effect;
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::command::Outcome;
 use epaxos_protocol::epoch::{Epoch, member_list};
 use epaxos_protocol::event::Event;

@@ -3,9 +3,9 @@
 use serde::Serializer as _;
 use serde_json::{Serializer, Value};
 
-use crate::observe::cluster_event::{Step, StepInput};
-use crate::observe::trace::TracePart;
 use crate::timeline::recording::CommandRecord;
+use epaxos_observe::events::cluster_event::{Step, StepInput};
+use epaxos_observe::events::trace::TracePart;
 use epaxos_protocol::fnv::{OFFSET, fnv};
 use epaxos_protocol::id::REPLICAS_MAX;
 
@@ -59,7 +59,7 @@ impl Digests {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::cluster_event::Effect;
+    use epaxos_observe::events::cluster_event::Effect;
     use epaxos_protocol::command::{Command, Operation, RequestId};
     use epaxos_protocol::event::{Event, Timer, TimerKind};
     use epaxos_protocol::id::{InstanceId, ReplicaId};

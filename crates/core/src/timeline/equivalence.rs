@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::observe::cluster_event::{Effect, Step, StepInput};
+use epaxos_observe::events::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::command::{Command, Payload, RequestId};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::message::Message;
@@ -126,11 +126,11 @@ fn no_name() -> RequestId {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::cluster::Cluster;
-    use crate::observe::cluster_event::ClusterConfig;
     use crate::script::command::ScriptCommand as Line;
     use crate::script::session::Session;
     use crate::sim::cluster::SimulatedCluster;
+    use epaxos_observe::control::cluster::Cluster;
+    use epaxos_observe::events::cluster_event::ClusterConfig;
 
     /// Returns the steps of a run of these commands.
     fn steps(lines: &[&str]) -> Vec<Arc<Step>> {

@@ -3,14 +3,14 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::observe::fields::EventFields;
-use crate::observe::log::{Entry, EntryId};
-use crate::observe::query;
-use crate::observe::query::Query;
-use crate::observe::quoting;
-use crate::observe::trace::TraceLine;
-use crate::observe::view::View;
 use crate::sim::replicas::Replicas;
+use epaxos_observe::events::log::{Entry, EntryId};
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::network::query;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::text::quoting;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, ReplicaId};

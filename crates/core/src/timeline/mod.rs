@@ -1,6 +1,6 @@
 //! The tree of runs: the run itself, alternative runs, and the cluster at any step of either.
 //!
-//! A run is a list of [`ReplayStep`](crate::observe::replay_step::ReplayStep)s: the inputs that
+//! A run is a list of [`ReplayStep`](epaxos_observe::events::replay_step::ReplayStep)s: the inputs that
 //! earlier steps do not determine. To show a past step, the simulator replays the steps before it.
 //! This works for live, simulated and recorded runs, and does not affect the cluster that produced
 //! the run. A command in the past starts a [`Branch`](tree::Branch), which shares the earlier steps

@@ -8,9 +8,9 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 
-use crate::observe::cluster_event::ShownState;
-use crate::observe::encoding::FORMAT;
 use epaxos_encoding::{Encoded, decode_with};
+use epaxos_observe::events::cluster_event::ShownState;
+use epaxos_observe::events::encoding::FORMAT;
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;

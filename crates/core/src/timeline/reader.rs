@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use crate::control::cluster::Cluster;
-use crate::observe::cluster_event::ClusterEvent;
-use crate::observe::former_names::Named;
-use crate::observe::json_error::name_comment;
-use crate::observe::network::NetworkConditions;
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::script::conditions;
 use crate::timeline::digest::Digests;
 use crate::timeline::packed::{Allowance, unpack_message, unpack_shown, unpack_stored};
 use crate::timeline::recording::{EndRecord, Header, StepRecord, VERSION, replica};
 use crate::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::text::former_names::Named;
+use epaxos_observe::text::json_error::name_comment;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::id::{MessageId, ParseIdError, REPLICAS_MAX};

@@ -2,15 +2,15 @@
 
 use serde::Serialize;
 
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use crate::observe::log::{Entry, Log};
-use crate::observe::network::NetworkConditions;
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::script::conditions;
 use crate::timeline::digest::Digests;
 use crate::timeline::packed::pack;
 use crate::timeline::recording::{CommandRecord, EndRecord, Header, StepRecord};
 use crate::timeline::tree::Ended;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_observe::events::log::{Entry, Log};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::command::shown;
 use epaxos_protocol::quorum::ReplicaSet;
 

@@ -9,7 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 
-use crate::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::command::{Client, Command, Key, Operation, RequestId};
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::id::{ParseIdError, ReplicaId};

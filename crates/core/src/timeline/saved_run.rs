@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::observe::network::NetworkConditions;
 use crate::timeline::reader::Recorded;
 use crate::timeline::saved_run::inputs::Inputs;
 use crate::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::network::conditions::NetworkConditions;
 
 /// Named positions: a branch, and the number of steps before the position.
 pub type Bookmarks = BTreeMap<String, (BranchId, u64)>;

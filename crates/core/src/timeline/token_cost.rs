@@ -3,10 +3,10 @@
 //! A thousand gets of one large value are a few bytes in a token. Their trace, which a digest covers, has the
 //! value a thousand times.
 
-use crate::control::cluster::Cluster;
-use crate::observe::cluster_event::{Effect, Step};
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{Effect, Step};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_protocol::command::{Client, Command, Outcome, Payload};
 use epaxos_protocol::event::Event;
 

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use crate::control::cluster::Cluster;
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use crate::observe::count::counted;
-use crate::observe::log::Log;
-use crate::observe::network::NetworkConditions;
-use crate::observe::replay_step::{ExpectedStep, ReplayStep};
-use crate::observe::view::View;
 use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::checkpoints::Checkpoints;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_observe::events::log::Log;
+use epaxos_observe::events::replay_step::{ExpectedStep, ReplayStep};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 
 pub use crate::timeline::branch::{Branch, BranchId, Ended};
 

@@ -7,15 +7,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::control::cluster::Cluster;
-use crate::control::free_run;
-use crate::control::stepwise::Stepwise;
-use crate::control::stepwise::deliver_with_faults;
-use crate::observe::network::HeldBy;
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::sim::cluster::SimulatedCluster;
 use crate::sim::cluster::replay::ReplayError;
 use crate::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::free_run;
+use epaxos_observe::control::stepwise::Stepwise;
+use epaxos_observe::control::stepwise::deliver_with_faults;
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::network::conditions::HeldBy;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::Timer;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};

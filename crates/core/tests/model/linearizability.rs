@@ -1,6 +1,6 @@
 //! Compares the linearizability checker with that of stateright, which is slower.
 
-use epaxos_core::check::linearization::{
+use epaxos_analysis::check::linearization::{
     Call, OrderVerdict, Unexplained, first_unexplained, verdict,
 };
 use epaxos_protocol::command::{Operation, Outcome};

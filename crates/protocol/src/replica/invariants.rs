@@ -1,5 +1,5 @@
 //! Invariants of a single replica that hold after every step. Tests, the simulator and the model
-//! checker verify them. Properties across replicas are verified in `epaxos_core::check`.
+//! checker verify them. Properties across replicas are verified in `epaxos_analysis::check`.
 
 use crate::command::{Payload, StateMachine};
 use crate::id::InstanceId;

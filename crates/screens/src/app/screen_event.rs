@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::command::action::Action;
 use crate::input::{KeyEvent, KeyEventKind, MouseEvent, MouseEventKind};
-use epaxos_core::control::request::Report;
+use epaxos_observe::control::request::Report;
 
 /// An event for the screen.
 #[derive(Clone, Debug)]

@@ -9,7 +9,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
 
 use crate::cells::glyphs;
-use epaxos_core::control::load::LoadGenerator;
+use epaxos_observe::control::load::LoadGenerator;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::command::shown;
 use epaxos_protocol::id::InstanceId;

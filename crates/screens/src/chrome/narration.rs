@@ -14,8 +14,8 @@ use crate::model::context::Context;
 use crate::widgets::draw::{draw_lines, offers, situation, story};
 use crate::widgets::prose;
 use crate::widgets::prose::{BlockKind, Piece};
-use epaxos_core::explain::{Story, sentence};
-use epaxos_core::observe::epochs::ChangePhase;
+use epaxos_analysis::explain::{Story, sentence};
+use epaxos_observe::view::epochs::ChangePhase;
 
 /// Draws the narration. On the screens beside the stage, it has a frame.
 pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {

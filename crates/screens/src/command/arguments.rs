@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use epaxos_core::observe::quoting;
-use epaxos_core::observe::quoting::Word;
 use epaxos_core::timeline::goal::Goal;
+use epaxos_observe::text::quoting;
+use epaxos_observe::text::quoting::Word;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
 
 /// Why the arguments of a command are refused.

@@ -4,8 +4,8 @@ use crate::command::front_end::FrontEnd;
 use crate::command::help;
 use crate::command::row::Row;
 use crate::command::tab::{BegunLine, NAMES_MAX};
-use epaxos_core::observe::quoting;
-use epaxos_core::observe::quoting::Word;
+use epaxos_observe::text::quoting;
+use epaxos_observe::text::quoting::Word;
 
 pub use crate::command::tab::KnownNames;
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use epaxos_core::export::{Format, UnknownFormat, check_file_name};
+use epaxos_analysis::export::{Format, UnknownFormat, check_file_name};
 use epaxos_core::timeline::branch_format::BranchFormat;
 
 /// The format of an exported file.

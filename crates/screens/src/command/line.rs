@@ -5,10 +5,10 @@ use crate::command::arguments::{ArgumentError, Arguments};
 use crate::command::row::Row;
 use crate::command::suggestion;
 use crate::command::table::TARGET;
-use epaxos_core::observe::quoting;
-use epaxos_core::observe::quoting::Word;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::typed::is_step_number;
+use epaxos_observe::text::quoting;
+use epaxos_observe::text::quoting::Word;
 use epaxos_protocol::id::ReplicaId;
 
 /// A parsed line.

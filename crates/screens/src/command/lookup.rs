@@ -7,7 +7,7 @@ use crate::command::action::PlayerAction;
 use crate::command::action::ScreenAction;
 use crate::command::row::Row;
 use crate::command::table::TOPICS;
-use epaxos_core::observe::former_names::Named;
+use epaxos_observe::text::former_names::Named;
 
 impl Row {
     /// Returns all rows, in the order of the help.

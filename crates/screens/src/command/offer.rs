@@ -5,8 +5,8 @@ use ratatui::layout::Rect;
 
 use crate::command::action::Action;
 use crate::command::keys::KeyPress;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::links::LinkId;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 
 /// A hint on the screen: its label, its keys, and what these or a click do.

@@ -11,9 +11,9 @@ use crate::command::exporting::Export;
 use crate::command::ids::{PaneId, Screen};
 use crate::command::row::Row;
 use crate::command::saving::Save;
-use epaxos_core::control::cluster::ProposedOperation;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::what_if::StepChange;
+use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_protocol::command::Operation;
 
 type Read = Result<Action, ArgumentError>;

@@ -4,8 +4,8 @@ use crate::command::action::Action;
 use crate::command::key_names;
 use crate::command::row::Row;
 use epaxos_core::lesson::BUILT_IN;
-use epaxos_core::observe::nearest::nearest;
 use epaxos_core::script::typed::is_slip;
+use epaxos_observe::text::nearest::nearest;
 use epaxos_protocol::id::ReplicaId;
 
 /// The commands that people abbreviate, the most likely first. None of them does harm.

@@ -6,7 +6,7 @@ use crate::command::ids::Screen;
 use crate::command::rates::rates;
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::text;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::MessageKind;

@@ -15,9 +15,9 @@ use crate::command::row::Row;
 use crate::command::row::{command, script};
 use crate::command::saving::Save;
 use crate::command::{readers, tab};
-use epaxos_core::observe::filter::Filter;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::command::StepCount;
+use epaxos_observe::network::filter::Filter;
 
 /// The commands for one task.
 pub(crate) struct Topic {

@@ -77,11 +77,11 @@ use crate::model::context::showing::Showing;
 use crate::model::context::surface::Surface;
 use crate::model::context::timeline::Timeline;
 use crate::model::context::waits::Waits;
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::network::HeldBy;
-use epaxos_core::observe::view::View;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 
 pub use crate::model::context::feedback::Feedback;

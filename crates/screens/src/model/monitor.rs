@@ -29,12 +29,12 @@ use crate::model::context::task::TaskResult;
 use crate::model::context::task::Ticket;
 use crate::model::effect::UiEffect;
 use crate::model::wins::Wins;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::tree::RunTree;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::text::count::counted;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use epaxos_core::observe::count::counted;
+use epaxos_observe::text::count::counted;
 
 /// The last win of each challenge, by its name. It displays as the text to hand in.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

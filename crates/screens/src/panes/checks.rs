@@ -19,9 +19,9 @@ use crate::model::context::{Context, Navigation, Severity, Ticked};
 use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::widgets::draw::{draw_lines, framed, offers, row_of};
 use crate::widgets::list::ListState;
-use epaxos_core::check::{Property, Violation};
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::fields::EventFields;
+use epaxos_analysis::check::{Property, Violation};
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::text::count::counted;
 
 const CONTEXT: KeyContext = KeyContext::Pane("checks");
 

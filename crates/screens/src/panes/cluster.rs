@@ -43,9 +43,9 @@ use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{framed, legend, offers};
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::topology::Topology;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::network::topology::Topology;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");

@@ -16,7 +16,7 @@ use crate::widgets::draw::counts;
 use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
-use epaxos_core::observe::counters::Counters;
+use epaxos_observe::metrics::counters::Counters;
 use epaxos_protocol::message::MessageKind;
 
 pub(super) use summary::reply_to;

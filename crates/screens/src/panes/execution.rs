@@ -33,9 +33,9 @@ use crate::panes::execution::list::ExecutionList;
 use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::widgets::draw::dependencies::listed;
 use crate::widgets::draw::{draw_lines, framed_view, row_of};
-use epaxos_core::check::Property;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_analysis::check::Property;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 

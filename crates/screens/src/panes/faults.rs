@@ -39,8 +39,8 @@ use crate::panes::faults::keys::CONTEXT;
 use crate::panes::faults::matrix::LinkMatrix;
 use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::{draw_lines, framed, offers};
-use epaxos_core::observe::links::{Delay, LinkId};
 use epaxos_core::script::command::{NetworkChange, Scope, ScriptCommand};
+use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_protocol::id::ReplicaId;
 
 /// The matrix of links and replicas.

@@ -20,8 +20,8 @@ use crate::model::context::{Context, Navigation};
 use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed_view, instance, legend};
-use epaxos_core::observe::fields::EventFields;
-use epaxos_core::observe::view::View;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 

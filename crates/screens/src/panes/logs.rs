@@ -28,7 +28,7 @@ use crate::panes::logs::entry::Form;
 use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::members;
 use crate::widgets::draw::{draw_lines, instance, welcome};
-use epaxos_core::observe::view::{InstanceView, ReplicaView};
+use epaxos_observe::view::{InstanceView, ReplicaView};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 

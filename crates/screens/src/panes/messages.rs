@@ -28,12 +28,12 @@ use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{
     clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome,
 };
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::filter::Filter;
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::network::filter::Filter;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Message;
 

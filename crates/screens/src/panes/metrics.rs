@@ -16,10 +16,10 @@ use crate::widgets::draw::counts;
 use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::{COPIED_COLUMNS, clock, draw_lines, framed, plain};
 use crate::widgets::list::ListState;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::counters::Counters;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::topology;
+use epaxos_observe::metrics::counters::Counters;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 use epaxos_protocol::event::{Reason, Rule};
 use epaxos_protocol::message::MessageKind;
 

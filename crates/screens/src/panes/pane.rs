@@ -14,7 +14,7 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Severity, Ticked};
 use crate::widgets::prompt::Prompt;
-use epaxos_core::observe::query::Query;
+use epaxos_observe::network::query::Query;
 
 /// One part of the screen that can have the focus.
 ///

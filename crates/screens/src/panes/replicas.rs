@@ -20,8 +20,8 @@ use crate::widgets::draw::members;
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed, row_of};
 use crate::widgets::list::ListState;
-use epaxos_core::explain::answer::ClauseLink;
-use epaxos_core::observe::view::ReplicaView;
+use epaxos_analysis::explain::answer::ClauseLink;
+use epaxos_observe::view::ReplicaView;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
 

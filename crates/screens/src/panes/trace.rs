@@ -22,9 +22,9 @@ use crate::model::context::{Context, Navigation, Severity};
 use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::trace::list::TraceList;
 use crate::widgets::draw::{dependencies, draw_lines, framed_view, offers, row_of, welcome};
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::trace::{TraceLine, TracePart};
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::trace::{TraceLine, TracePart};
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::instance::Phase;
 

@@ -11,9 +11,9 @@ use crate::model::context::course::list::Lessons;
 use crate::model::context::course::list::ListRow;
 use crate::plain::views::left_out;
 use crate::widgets::draw::markup::plain;
+use epaxos_analysis::explain::sentence;
 use epaxos_core::challenge::attempt::Attempt;
-use epaxos_core::explain::sentence;
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 
 /// What the user has been told last.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use crate::model::context::observed::Observed;
 use crate::model::context::reach;
-use epaxos_core::control::proposals::{Proposal, Stage};
-use epaxos_core::explain::waits_for;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::waits_for;
 use epaxos_core::script::service::Order;
+use epaxos_observe::control::proposals::{Proposal, Stage};
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 
 /// What a turn waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

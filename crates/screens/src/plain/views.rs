@@ -8,8 +8,8 @@ use crate::command::ids::{PaneId, Screen};
 use crate::model::context::Context;
 use crate::panes::logs::column::Column;
 use crate::panes::metrics;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::{ReplicaView, View};
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::{ReplicaView, View};
 use epaxos_protocol::instance::Phase;
 
 /// Returns the screen or the pane that an action shows, if it has a form without pictures.

@@ -24,7 +24,7 @@ use crate::widgets::overlay::output::CommandOutput;
 use crate::widgets::overlay::palette::{MARK, Palette};
 use crate::widgets::prose;
 use crate::widgets::prose::{BlockKind, Piece, UNWRAPPED};
-use epaxos_core::explain::answer::Answer;
+use epaxos_analysis::explain::answer::Answer;
 
 /// A window over the panes.
 #[derive(Clone, Debug)]

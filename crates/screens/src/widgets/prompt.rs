@@ -10,7 +10,7 @@ use crate::command::completion;
 use crate::command::completion::KnownNames;
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::widgets::prompt::editing::{Edit, Editor};
-use epaxos_core::observe::quoting;
+use epaxos_observe::text::quoting;
 use epaxos_protocol::command::shown;
 
 /// An input line with a history and completion.

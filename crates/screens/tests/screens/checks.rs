@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_core::check::Property;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{
+use epaxos_analysis::check::Property;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{
     ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
 };
 use epaxos_protocol::host::Restartable;

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Message;

@@ -1,6 +1,6 @@
 //! Typed screen commands, custom key bindings, copied text, saved pictures and exports.
 
-use epaxos_core::export::Format;
+use epaxos_analysis::export::Format;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::Mode;
@@ -376,13 +376,13 @@ fn the_export_command_takes_a_format_and_a_file() {
     user.press("Tab Enter");
     let format = Format::Svg;
     let export = Export { format: ExportFormat::View(format), file: None, replace: false };
-    let text = epaxos_core::export::export(format, user.view());
+    let text = epaxos_analysis::export::export(format, user.view());
     assert_eq!(user.effects.pop(), Some(UiEffect::Write(export, text)));
     enter(&mut user, "export! dot ~/graph.dot");
     let file = Some("~/graph.dot".to_owned());
     let format = Format::Dot;
     let export = Export { format: ExportFormat::View(format), file, replace: true };
-    let text = epaxos_core::export::export(format, user.view());
+    let text = epaxos_analysis::export::export(format, user.view());
     assert_eq!(user.effects.pop(), Some(UiEffect::Write(export, text)));
     enter(&mut user, "export png");
     assert!(user.text().contains("unknown format"), "{}", user.text());

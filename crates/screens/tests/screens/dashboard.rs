@@ -7,9 +7,9 @@ mod stalls;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
-use epaxos_core::observe::slow_motion::SlowMotion;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step};
+use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::screen_event::ScreenEvent;

@@ -1,6 +1,6 @@
 //! A replica in another process sends an answer and its step on different connections, in any order.
 
-use epaxos_core::control::request::Report;
+use epaxos_observe::control::request::Report;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
 use epaxos_screens::app::screen_event::ScreenEvent;

@@ -1,11 +1,11 @@
 //! The screens of a cluster of which the monitor has only a part.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{
     ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
 };
-use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;

@@ -1,9 +1,9 @@
 //! Searches random runs for colours, sentences and notations that contradict the cluster or each other. Each
 //! kind also has the shortest run that shows it.
 
-use epaxos_core::explain::explain;
-use epaxos_core::explain::question::Question;
-use epaxos_core::observe::network::HeldBy;
+use epaxos_analysis::explain::explain;
+use epaxos_analysis::explain::question::Question;
+use epaxos_observe::network::conditions::HeldBy;
 use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;

@@ -1,9 +1,9 @@
 //! The faults screen. Keys and clicks execute or draft the equivalent script commands.
 
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterEvent, Step, StepInput};
-use epaxos_core::observe::links::{Delay, LinkId};
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterEvent, Step, StepInput};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 use epaxos_screens::app::Mode;

@@ -1,7 +1,7 @@
 //! Filters of the trace.
 
-use epaxos_core::observe::fields::EventFields;
-use epaxos_core::observe::query::Query;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::network::query::Query;
 
 use crate::scripted_cluster::ScriptedCluster;
 

@@ -1,7 +1,7 @@
 //! The dependency graph, the execution order, and the animated component search.
 
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::component_search::{ComponentSearch, MoveKind};
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::component_search::{ComponentSearch, MoveKind};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_screens::command::ids::PaneId;
 use proptest::prelude::*;

@@ -1,7 +1,7 @@
 //! The picture of the dependency graph in its pane. `src/graph/tests.rs` checks its edges.
 
 use crate::drawn_graph::DrawnGraph;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::theme::Theme;
 use epaxos_screens::command::ids::PaneId;

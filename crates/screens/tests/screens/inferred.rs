@@ -1,11 +1,11 @@
 //! Replicas of another implementation: screens, answers and exports claim only what messages show.
 
-use epaxos_core::control::request::Report;
-use epaxos_core::explain::explain;
-use epaxos_core::explain::question::{About, Question};
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
-use epaxos_core::observe::edges::{EdgeLimits, dependencies, dependents};
+use epaxos_analysis::explain::explain;
+use epaxos_analysis::explain::question::{About, Question};
+use epaxos_analysis::export::{Format, export};
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
+use epaxos_observe::view::edges::{EdgeLimits, dependencies, dependents};
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_screens::app::screen_event::ScreenEvent;

@@ -1,6 +1,6 @@
 //! Effects of keys, clicks and typed commands.
 
-use epaxos_core::observe::filter::Filter;
+use epaxos_observe::network::filter::Filter;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::PlayerAction;

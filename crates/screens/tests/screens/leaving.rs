@@ -1,6 +1,6 @@
 //! The questions before the monitor ends, and before it first disturbs an attached cluster.
 
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::RunKind;
 use epaxos_screens::model::effect::UiEffect;

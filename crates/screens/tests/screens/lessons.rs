@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use epaxos_core::lesson::{BUILT_IN, Lesson, LessonQuestion, find_lesson};
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::model::context::LessonProgress;

@@ -1,6 +1,6 @@
 //! A load on the screen, and in branches.
 
-use epaxos_core::control::request::Report;
+use epaxos_observe::control::request::Report;
 use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::LARGE;

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::explain::explain;
-use epaxos_core::explain::question::{About, Question};
-use epaxos_core::export::{Format, export};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::explain;
+use epaxos_analysis::explain::question::{About, Question};
+use epaxos_analysis::export::{Format, export};
 use epaxos_core::timeline::branch_format::BranchFormat;
 use epaxos_core::timeline::compare::compare;
 use epaxos_core::timeline::goal::Goal;
@@ -14,6 +12,8 @@ use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::what_if::StepChange;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_screens::command::ids::PaneId;
 

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use epaxos_core::observe::cluster_event::Effect;
-use epaxos_core::observe::series::Stage;
-use epaxos_core::observe::view::View;
+use epaxos_observe::events::cluster_event::Effect;
+use epaxos_observe::metrics::series::Stage;
+use epaxos_observe::view::View;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_screens::command::ids::PaneId;
 

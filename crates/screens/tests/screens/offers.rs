@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_protocol::instance::Path;
 use epaxos_screens::RunKind;
 use epaxos_screens::action::Action;

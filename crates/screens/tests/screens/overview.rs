@@ -221,7 +221,7 @@ fn distant_sites_are_distant_in_the_picture() {
         let user = User::with(ScriptedCluster::after(&[&format!("topology {name}")]), LARGE);
         let topology = user.view().conditions.topology.clone().unwrap();
         let place = |id| in_picture(&user, &format!("{id} ")).expect("every replica has a name");
-        let mut links: Vec<_> = epaxos_core::observe::links::LinkId::all(5).collect();
+        let mut links: Vec<_> = epaxos_observe::network::links::LinkId::all(5).collect();
         links.sort_by_key(|link| topology.round_trip(link.from, link.to));
         let [nearest, farthest] = [links[0], links[links.len() - 1]].map(|link| {
             let ((ax, ay), (bx, by)) = (place(link.from), place(link.to));
@@ -247,7 +247,7 @@ fn play_until(user: &mut User, now: &mut Duration, text: &str) {
 #[ignore = "long"]
 fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
     for replicas in sample([3, 5, 9]) {
-        let mut config = epaxos_core::observe::cluster_event::ClusterConfig::new(replicas);
+        let mut config = epaxos_observe::events::cluster_event::ClusterConfig::new(replicas);
         config.options.adaptive_timeouts = true;
         let (mut user, mut now) =
             (User::with(ScriptedCluster::with_config(config), WIDE), Duration::ZERO);

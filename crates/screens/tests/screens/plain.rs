@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use epaxos_core::control::request::Report;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::script::service::ScriptRequest;
+use epaxos_observe::control::request::Report;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::RunKind;

@@ -1,8 +1,8 @@
 //! One player: its controls mean the same in every kind of run, and looking changes no history.
 
 use crate::scripted_cluster::ScriptedCluster;
-use epaxos_core::observe::replay_step::ReplayStep;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::events::replay_step::ReplayStep;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::RunKind;
 use epaxos_screens::action::Action;

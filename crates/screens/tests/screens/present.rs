@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use epaxos_core::observe::log::proposed_instance;
-use epaxos_core::observe::view::ReplicaView;
+use epaxos_observe::events::log::proposed_instance;
+use epaxos_observe::view::ReplicaView;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 use epaxos_screens::command::ids::PaneId;

@@ -1,7 +1,7 @@
 //! Enter at the empty prompt does what the line above it says.
 
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
 use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::LARGE;

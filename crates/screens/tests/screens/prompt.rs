@@ -1,7 +1,7 @@
 //! The habits of a shell: editing, output that leaves the keys to the prompt, and answers that stay.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
 use epaxos_screens::command::ids::Screen;

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use fastrand::Rng;
 

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::explain::question::{About, Question};
-use epaxos_core::explain::{explain, sentence};
-use epaxos_core::observe::cluster_event::{
-    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
-};
-use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::question::{About, Question};
+use epaxos_analysis::explain::{explain, sentence};
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{
+    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
+};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::replica::StoredState;

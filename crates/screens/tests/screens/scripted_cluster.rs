@@ -4,19 +4,19 @@
 use std::mem;
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::control::serving::Serving;
-use epaxos_core::control::serving::pause_at_breakpoint;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::filter::Filter;
-use epaxos_core::observe::links::Delay;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::{Clock, ScriptRequest, Service};
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::serving::Serving;
+use epaxos_observe::control::serving::pause_at_breakpoint;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::filter::Filter;
+use epaxos_observe::network::links::Delay;
+use epaxos_observe::view::View;
 use epaxos_protocol::rules::Rules;
 
 /// A simulated cluster and the script session that controls it.

@@ -1,6 +1,6 @@
 //! A topology on the screens.
 
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::round_trips::QuorumOrder;
 
 use crate::scripted_cluster::ScriptedCluster;

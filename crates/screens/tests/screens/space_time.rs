@@ -1,7 +1,7 @@
 //! The space-time diagram: its layout and navigation.
 
-use epaxos_core::explain::proposal;
-use epaxos_core::observe::log::instance_of;
+use epaxos_analysis::explain::proposal;
+use epaxos_observe::events::log::instance_of;
 use epaxos_protocol::message::Message;
 use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::panes::space_time::SpaceTimePane;

@@ -1,6 +1,6 @@
 //! The one speed on the screen, the clocks of the charts, and the pause of the demo.
 
-use epaxos_core::observe::series::Stage;
+use epaxos_observe::metrics::series::Stage;
 use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::command::ids::PaneId;

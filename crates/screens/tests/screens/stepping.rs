@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use epaxos_core::control::pending_input::PendingInput;
+use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::command::ids::Screen;
 use epaxos_screens::panes::space_time::SpaceTimePane;
@@ -139,7 +139,7 @@ fn presentation_mode_plays_slowly_and_explains_each_step() {
         assert_eq!(rate, "1 step in 2s");
         user.press("n");
         let entry = user.view().log.iter().next_back().unwrap().clone();
-        let sentence = epaxos_core::explain::sentence(user.view(), &entry);
+        let sentence = epaxos_analysis::explain::sentence(user.view(), &entry);
         let first: Vec<&str> = sentence.split(' ').take(3).collect();
         assert!(user.text().contains(&first.join(" ")), "{sentence}\n{}", user.text());
         // Playback also explains each step.
@@ -147,7 +147,7 @@ fn presentation_mode_plays_slowly_and_explains_each_step() {
         tick(&mut user, 10_000);
         assert!(user.text().contains("PLAY"), "{}", user.text());
         let entry = user.view().log.iter().next_back().unwrap().clone();
-        let sentence = epaxos_core::explain::sentence(user.view(), &entry);
+        let sentence = epaxos_analysis::explain::sentence(user.view(), &entry);
         let first: Vec<&str> = sentence.split(' ').take(3).collect();
         assert!(user.text().contains(&first.join(" ")), "{sentence}\n{}", user.text());
         user.press("s V");

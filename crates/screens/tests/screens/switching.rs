@@ -1,7 +1,7 @@
 //! `learn`, `demo`, `reset` and `exit` at the prompt, and the way back to the cluster.
 
 use epaxos_core::lesson::{BUILT_IN, Lesson};
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Hosting;
 use epaxos_screens::RunKind;

@@ -1,9 +1,9 @@
 //! Time travel, branches and what-if runs. None of them changes the live cluster.
 
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::branch_format::known;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::app::Mode;
 use epaxos_screens::command::ids::Screen;
 use proptest::prelude::*;

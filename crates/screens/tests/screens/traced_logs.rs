@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_core::observe::cluster_event::StepInput;
-use epaxos_core::observe::view::View;
+use epaxos_observe::events::cluster_event::StepInput;
+use epaxos_observe::view::View;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{ChangeEvent, Event};

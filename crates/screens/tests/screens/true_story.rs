@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_core::explain::question::Question;
-use epaxos_core::explain::{Story, explain};
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::log::Entry;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::question::Question;
+use epaxos_analysis::explain::{Story, explain};
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::log::Entry;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, ReplicaId};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use epaxos_core::ClusterConfig;
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_screens::RunKind;
 use epaxos_screens::Wins;
 use epaxos_screens::action::{Destination, PastAction};

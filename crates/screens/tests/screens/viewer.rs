@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use crossterm::event::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::sim::cluster::paced::PacedCluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_screens::app::Mode;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::model::effect::UiEffect;

@@ -63,7 +63,9 @@ fn a_clause_leads_to_the_event_that_proves_it() {
     user.press("Enter g w j");
     let answer = user.app.context().answer().expect("an answer").2;
     let link = answer.clauses[1].link.expect("a proof");
-    let epaxos_core::explain::answer::ClauseLink::Entry(entry) = link else { panic!("{link:?}") };
+    let epaxos_analysis::explain::answer::ClauseLink::Entry(entry) = link else {
+        panic!("{link:?}")
+    };
     let selected = user.app.context().selection.instance;
     user.press("Enter");
     assert_eq!(user.shown(), Screen::SpaceTime);

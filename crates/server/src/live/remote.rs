@@ -32,11 +32,11 @@ use crate::net::liveness::sleep_after_lookup;
 use crate::replica::driver::UserOperation;
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::sessions::messages::Welcome;
-use epaxos_core::control::error::ControlError;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step};
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums, ReplicaSet};
 

@@ -4,7 +4,7 @@ use std::fs::File;
 
 use rustix::io::Errno;
 
-use epaxos_core::control::error::ControlError;
+use epaxos_observe::control::error::ControlError;
 
 /// Adds the cause to a timeout if the process or the system has too many open files.
 pub(super) fn explain(timeout: ControlError) -> ControlError {

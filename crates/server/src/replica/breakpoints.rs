@@ -10,9 +10,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
-use epaxos_core::observe::breakpoint::is_met;
-use epaxos_core::observe::cluster_event::Step;
-use epaxos_core::observe::query::Query;
+use epaxos_observe::events::cluster_event::Step;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::view::breakpoint::is_met;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 

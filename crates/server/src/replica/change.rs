@@ -9,7 +9,7 @@ use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, describe, i
 use crate::net::trouble::TroubleKind;
 use crate::replica::driver::{ControlOperation, UserOperation};
 use crate::replica::handle::ReplicaHandle;
-use epaxos_core::control::error::ControlError;
+use epaxos_observe::control::error::ControlError;
 use epaxos_protocol::epoch::{ChangeRequest, Member};
 use epaxos_protocol::feasibility::Refusal;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};

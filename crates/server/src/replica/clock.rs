@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use epaxos_core::observe::slow_motion::SlowMotion;
+use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_protocol::time::Time;
 
 /// A clock that can be stopped, slowed and set forward.

@@ -14,9 +14,9 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterEvent, Step};
+use epaxos_observe::control::backlog::Backlog;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterEvent, Step};
 use epaxos_protocol::id::ReplicaId;
 
 /// The receiver of the events of a cluster.
@@ -240,7 +240,7 @@ const BUSY_STEPS: u64 = 100;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::StepInput;
+    use epaxos_observe::events::cluster_event::StepInput;
     use epaxos_protocol::time::Time;
 
     impl EventThrottle {

@@ -24,7 +24,7 @@ use crate::replica::transfer_log::TransferLog;
 use crate::security::credentials::Credentials;
 use crate::security::expiry::Expiry;
 use crate::version;
-use epaxos_core::control::error::ControlError;
+use epaxos_observe::control::error::ControlError;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -250,7 +250,7 @@ mod tests {
     use crate::replica::driver::UserOperation;
     use crate::replica::driver::{Driver, DriverConfig};
     use crate::replica::launch::supervise;
-    use epaxos_core::observe::network::NetworkConditions;
+    use epaxos_observe::network::conditions::NetworkConditions;
     use epaxos_protocol::attributes::Attributes;
     use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
     use epaxos_protocol::host::HostError;

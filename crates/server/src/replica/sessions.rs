@@ -20,10 +20,10 @@ use crate::replica::event_throttle::{EXCERPT_BYTES, Subscriber, WHOLE_BYTES};
 use crate::replica::handle::ReplicaHandle;
 use crate::replica::sessions::messages::{MonitorReport, MonitorRequest, Welcome};
 use crate::replica::sessions::packing::pack;
-use epaxos_core::control::error::ControlError;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
-use epaxos_core::observe::encoding::decode;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect};
+use epaxos_observe::events::encoding::decode;
 use epaxos_protocol::command::shown;
 use epaxos_protocol::command::{Page, RequestId};
 use epaxos_protocol::epoch::{ChangeRequest, Membership};
@@ -298,7 +298,7 @@ fn to_messages(reports: impl IntoIterator<Item = Report>) -> Vec<MonitorReport> 
     events.collect()
 }
 
-/// The largest backlog of a monitor, in [`weight`](epaxos_core::observe::cluster_event::ClusterEvent::weight).
+/// The largest backlog of a monitor, in [`weight`](epaxos_observe::events::cluster_event::ClusterEvent::weight).
 /// The events of a backlog take memory in the process of the replica.
 const BACKLOG_MAX: u64 = 1 << 20;
 
@@ -316,8 +316,8 @@ const NAME_MAX: usize = 100;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::{Step, StepInput};
     use epaxos_core::timeline::digest::Digests;
+    use epaxos_observe::events::cluster_event::{Step, StepInput};
     use epaxos_protocol::snapshot::InstalledState;
     use epaxos_protocol::time::Time;
 

@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::time::Instant;
 
 use crate::replica::event_throttle::{EventThrottle, Subscriber};
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterEvent, Step};
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterEvent, Step};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// The subscribers of one replica.

@@ -5,8 +5,8 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;

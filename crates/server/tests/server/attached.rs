@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 
 use crate::size::capped;
 use crate::support::live::{attach, check_replay, perform, record, start_live, without_recovery};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::encoding::encode;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::events::encoding::encode;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;

@@ -1,16 +1,16 @@
 //! Breakpoints of a live cluster: every replica stops before the next step.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::breakpoint::{for_replicas, is_met};
-use epaxos_core::observe::cluster_event::{ClusterConfig, StepInput};
-use epaxos_core::observe::fields::EventFields;
-use epaxos_core::observe::query::Query;
-use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{ClusterConfig, StepInput};
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::view::View;
+use epaxos_observe::view::breakpoint::{for_replicas, is_met};
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 use proptest::prelude::*;

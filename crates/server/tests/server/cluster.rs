@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::{Report, Request};
-use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::Order;
 use epaxos_core::script::service::Service;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::{Report, Request};
+use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, Step, StepInput};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::{Command as ClientCommand, Operation, Outcome, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::{Envelope, MessageKind};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::query::Query;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::query::Query;
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;

@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::cluster_event::StepInput;
-use epaxos_core::observe::counters::Counters;
 use epaxos_core::script::session::Session;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::events::cluster_event::StepInput;
+use epaxos_observe::metrics::counters::Counters;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;

@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_core::observe::filter::Filter;
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::filter::Filter;
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use epaxos_server::ClusterOptions;

@@ -4,13 +4,13 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use crate::support::live::{attach, perform, start_live, try_perform, without_recovery};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::{Report, Request};
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::Order;
 use epaxos_core::script::service::ScriptRequest;
 use epaxos_core::script::service::Service;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::{Report, Request};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;

@@ -2,9 +2,9 @@
 
 use std::net::{TcpListener, TcpStream};
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::view::View;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::query::Query;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::network::query::Query;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::ClusterOptions;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_core::check::client_history::{ClientCall, ClientHistory};
-use epaxos_core::check::linearization::{Call, OrderVerdict};
+use epaxos_analysis::check::client_history::{ClientCall, ClientHistory};
+use epaxos_analysis::check::linearization::{Call, OrderVerdict};
 use epaxos_protocol::command::{
     Command, Key, Listing, Operation, Outcome, Page, RequestId, Transaction, Value,
 };

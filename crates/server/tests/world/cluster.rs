@@ -6,8 +6,8 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::event::Event;

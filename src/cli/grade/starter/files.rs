@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-use crate::grade::starter::Language;
+use epaxos_grade::starter::Language;
 
 /// A file of a starter.
 #[derive(Clone, Copy, Debug)]

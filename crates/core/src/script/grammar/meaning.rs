@@ -2,9 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::observe::load::LoadSettings;
-use crate::observe::query::Query;
-use crate::observe::slow_motion::SlowMotion;
 use crate::script::command::{Burst, Inspection, MemberChange, NetworkChange, ScriptCommand};
 use crate::script::grammar::syntax::Syntax;
 use crate::script::load::{ConflictWord, LoadWord};
@@ -13,6 +10,9 @@ use crate::script::words::{
     At, BatchWord, BurstOption, PartitionWord, ReplaceWord, duplication, link, optional_link, rule,
     scope, selector,
 };
+use epaxos_observe::network::load::LoadSettings;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 

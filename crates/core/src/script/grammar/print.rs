@@ -2,15 +2,16 @@
 
 use std::fmt;
 
-use crate::control::cluster::ProposedOperation;
-use crate::observe::links::LinkId;
 use crate::script::command::WatchRequest;
 use crate::script::command::{
     Burst, Inspection, MemberChange, MessageSelector, NetworkChange, Scope, ScriptCommand,
     StepCount,
 };
 use crate::script::topology;
-use crate::script::words::{At, delay_word, time_word};
+use crate::script::words::{At, delay_word};
+use epaxos_observe::control::cluster::ProposedOperation;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::text::time::time_word;
 use epaxos_protocol::command::text;
 use epaxos_protocol::id::ReplicaId;
 

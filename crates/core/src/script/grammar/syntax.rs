@@ -4,10 +4,6 @@ use std::time::Duration;
 
 use clap::Subcommand;
 
-use crate::control::pending_input::PendingInput;
-use crate::observe::links::Delay;
-use crate::observe::query::Query;
-use crate::observe::slow_motion::SlowMotion;
 use crate::script::command::StepCount;
 use crate::script::load::{ConflictWord, LoadWord};
 use crate::script::why::TypedQuestion;
@@ -15,6 +11,10 @@ use crate::script::words::{
     At, BatchWord, BurstOption, DupTarget, MessageTerm, PartitionWord, ReplaceWord, ScopeWord,
     delay, duration, percent,
 };
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::links::Delay;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The commands whose arguments are keys and values. Clap only explains them, because any word may be such a text,

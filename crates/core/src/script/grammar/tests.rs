@@ -1,9 +1,9 @@
 //! Tests of the grammar: commands print as they were typed, and errors have a reason.
 
 use super::*;
-use crate::control::cluster::ProposedOperation;
-use crate::observe::links::LinkId;
 use crate::script::command::{MessageSelector, NetworkChange, StepCount};
+use epaxos_observe::control::cluster::ProposedOperation;
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::command::{Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use proptest::prelude::*;

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use crate::control::burst::Writes;
-use crate::control::cluster::Cluster;
-use crate::control::request::{Progress, Report};
-use crate::observe::count::counted;
-use crate::observe::view::{BreakpointHit, View};
 use crate::script::command::{ScriptCommand, StepCount};
 use crate::script::inspection::open_proposals;
 use crate::script::session::{Session, propose_some};
 use crate::script::stepping::{deliver_oldest, next_input, step_of_player};
+use epaxos_observe::control::burst::Writes;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::{Progress, Report};
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::{BreakpointHit, View};
 
 /// Where the time of a cluster comes from.
 #[derive(Clone, Copy, Debug)]

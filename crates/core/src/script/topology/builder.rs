@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use crate::observe::links::LinkId;
-use crate::observe::topology::Topology;
-use crate::script::words::{duration, time_word};
+use crate::script::words::duration;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::network::topology::Topology;
+use epaxos_observe::text::time::time_word;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::round_trips::ROUND_TRIP_MAX;
 

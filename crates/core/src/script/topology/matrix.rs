@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::builder::{Builder, time};
-use crate::observe::count::counted;
-use crate::observe::links::LinkId;
-use crate::script::words::time_word;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::text::time::time_word;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// Adds the times of a table. The sites have the order of the columns.

@@ -1,9 +1,9 @@
 //! Finds the words of a valid line that probably mean something else than they say.
 
-use crate::observe::quoting::Word;
 use crate::script::command::ScriptCommand;
 use crate::script::typed::signs::{closing_marks, is_invisible};
 use crate::script::words::ProposalWord;
+use epaxos_observe::text::quoting::Word;
 use epaxos_protocol::command::shown;
 
 /// Returns the doubt about the first such word, with the line that has it as a text.

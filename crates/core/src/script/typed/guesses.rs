@@ -1,10 +1,10 @@
 //! The ways in which people guess the syntax. A guess with one meaning is repaired, and another one gets
 //! the corrected line as advice.
 
-use crate::observe::quoting;
 use crate::script::command::ScriptCommand;
 use crate::script::typed::signs::{closed_words, is_step_number, spellings};
 use crate::script::words::{At, command_name};
+use epaxos_observe::text::quoting;
 use epaxos_protocol::id::ReplicaId;
 
 /// Repairs `@R1 put x 1`, `why #3` and `partition R0 | R1`.

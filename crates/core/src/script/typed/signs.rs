@@ -1,6 +1,6 @@
 //! The words and signs of a line as it is written.
 
-use crate::observe::quoting::{Word, command_words};
+use epaxos_observe::text::quoting::{Word, command_words};
 
 /// Returns the words of a line up to its comment. `None` if a quotation mark is not closed.
 pub(super) fn closed_words(line: &str) -> Option<Vec<Word<'_>>> {

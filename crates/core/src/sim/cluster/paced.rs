@@ -3,16 +3,16 @@
 
 use std::time::Duration;
 
-use crate::control::cluster::Cluster;
-use crate::control::error::ControlError;
-use crate::control::request::Report;
-use crate::control::serving::Serving;
-use crate::control::serving::pause_at_breakpoint;
-use crate::control::stepwise::{Stepwise, TimedEvent, next_to_deliver};
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::network::NetworkConditions;
 use crate::script::service::{Clock, ScriptRequest, Service};
 use crate::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::serving::Serving;
+use epaxos_observe::control::serving::pause_at_breakpoint;
+use epaxos_observe::control::stepwise::{Stepwise, TimedEvent, next_to_deliver};
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 

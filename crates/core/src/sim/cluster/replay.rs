@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::control::cluster::Cluster;
-use crate::control::error::ControlError;
-use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
-use crate::observe::series::Change;
 use crate::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
+use epaxos_observe::metrics::series::Change;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::host::HostError;
 use epaxos_protocol::id::{MessageId, ReplicaId};

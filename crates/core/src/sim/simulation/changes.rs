@@ -3,11 +3,11 @@
 //! The run may crash any minority, but destroys no more than f members of any list that is still needed.
 //! At its end it restarts only as many replicas as these lists need. Every change must then finish.
 
-use crate::check::Property;
-use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
 use crate::sim::counter::Counter;
 use crate::sim::simulation::machine::Machine;
 use crate::sim::simulation::{Checked, ChosenAction, LIVENESS, Simulation};
+use epaxos_analysis::check::Property;
+use epaxos_observe::control::members::{MemberChange, PlannedChange, fresh_incarnation};
 use epaxos_protocol::epoch::{Incarnation, Member};
 use epaxos_protocol::event::ChangeEvent;
 use epaxos_protocol::host::Restartable;

@@ -1,6 +1,6 @@
 //! Decides which messages in flight are frozen.
 
-use crate::observe::filter::Filter;
+use epaxos_observe::network::filter::Filter;
 use epaxos_protocol::id::REPLICAS_MAX;
 use epaxos_protocol::message::Envelope;
 

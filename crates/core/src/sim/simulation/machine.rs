@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use fastrand::Rng;
 
-use crate::control::node_gate::NodeGate;
-use crate::observe::network::NetworkConditions;
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::simulation::attendance::Attendance;
 use crate::sim::simulation::disks::Disk;
+use epaxos_observe::control::node_gate::NodeGate;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::command::{Command, Operation};
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{MessageId, ReplicaId};

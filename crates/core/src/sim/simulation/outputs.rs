@@ -1,14 +1,14 @@
 //! Drives the nodes, and carries out their actions. Checks that each node keeps the
 //! [contract](epaxos_protocol::host) of a host.
 
-use crate::check::fact::Fact;
-use crate::observe::links::LinkId;
 use crate::sim::counter::Counter;
 use crate::sim::pairs::Forgetting;
 use crate::sim::plan::DiskModel;
 use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::machine::{SimulatedNode, Ticket};
 use crate::sim::simulation::{Checked, DURABILITY, Finding, NODE, Simulation, UNWATCHED};
+use epaxos_analysis::check::fact::Fact;
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::event::{ChangeEvent, Event, Reply};
 use epaxos_protocol::id::ReplicaId;

@@ -3,12 +3,12 @@
 //! A server decides by its clock and its links when it does a slice, and who is congested or a straggler. The
 //! simulator decides at random, since no such decision may cost safety.
 
-use crate::observe::network::NetworkConditions;
 use crate::sim::modes::{DuringSweep, Mode};
 use crate::sim::plan::choice::one_of;
 use crate::sim::simulation::attendance::Attendance;
 use crate::sim::simulation::machine::SimulatedNode;
 use crate::sim::simulation::{Checked, Simulation};
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::{Envelope, Message};

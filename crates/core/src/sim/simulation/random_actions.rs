@@ -1,9 +1,9 @@
 //! Chooses the next action of a simulated run at random, as its plan specifies.
 
-use crate::control::cluster::ProposedOperation;
 use crate::sim::plan::{DeliveryOrder, Plan};
 use crate::sim::schedule::MessageChoice;
 use crate::sim::simulation::{ChosenAction, Simulation, key};
+use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_protocol::command::{
     Condition, Key, Listing, Operation, RequestId, Sweep, Transaction, Value,
 };

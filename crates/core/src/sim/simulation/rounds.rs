@@ -1,9 +1,9 @@
 //! Plays a [`LateRound`]: some messages stay frozen while the rest of the cluster runs far ahead.
 
-use crate::observe::filter::Filter;
 use crate::sim::plan::{DeliveryOrder, Frozen, LateRound};
 use crate::sim::simulation::freezer::Freezer;
 use crate::sim::simulation::{Checked, ChosenAction, Simulation, key};
+use epaxos_observe::network::filter::Filter;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};

@@ -1,9 +1,9 @@
 //! The settling phase of a run: the faults have ended, and the cluster must finish all work.
 
-use crate::observe::network::NetworkConditions;
 use crate::sim::counter::Counter;
 use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, STEADY_LOAD, Simulation};
 use crate::sim::steady::check_steady_load;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::{Operation, Payload, Sweep};
 use epaxos_protocol::durable::Durable;

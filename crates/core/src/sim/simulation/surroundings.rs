@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
-use crate::observe::links::Delay;
-use crate::observe::network::NetworkConditions;
 use crate::sim::counter::Counter;
 use crate::sim::pairs::Forgetting;
 use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::machine::node_options;
 use crate::sim::simulation::{Checked, Simulation};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::links::Delay;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;

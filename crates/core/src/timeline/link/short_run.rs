@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
 
-use crate::control::cluster::Cluster;
 use crate::timeline::digest::Digests;
 use crate::timeline::packed_run::{self, Refusal, RunLimits};
 use crate::timeline::reader::Recorded;
 use crate::timeline::tree::BranchId;
+use epaxos_observe::control::cluster::Cluster;
 
 /// The start of a word in this form. No DEFLATE stream begins with these bits, so no word of the first form does.
 pub(super) const PREFIX: &str = "v2";

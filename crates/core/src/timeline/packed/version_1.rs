@@ -7,10 +7,10 @@ mod cursor;
 mod messages;
 mod replica;
 
-use crate::observe::cluster_event::ShownState;
-use crate::observe::network::HeldBy;
 use crate::timeline::packed::Allowance;
 use crate::timeline::packed::version_1::cursor::PostcardCursor;
+use epaxos_observe::events::cluster_event::ShownState;
+use epaxos_observe::network::conditions::HeldBy;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::StoredState;

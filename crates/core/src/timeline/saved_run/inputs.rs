@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::script::conditions;
 use crate::timeline::packed::Allowance;
 use crate::timeline::reader::replay_step;
 use crate::timeline::recorder::input_record;
 use crate::timeline::recording::{Header, StepRecord};
 use crate::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_protocol::id::{MessageId, REPLICAS_MAX};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

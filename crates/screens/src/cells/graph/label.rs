@@ -5,7 +5,7 @@ use strum::EnumCount;
 use crate::cells::glyphs;
 use crate::cells::graph::relation::KnownInstance;
 use crate::cells::text;
-use epaxos_core::observe::interference::namesake;
+use epaxos_observe::view::interference::namesake;
 use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::instance::Phase;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use crate::cells::graph::relation::{KnownInstance, Successors};
-use epaxos_core::observe::view::{InstanceView, ReplicaView, View};
+use epaxos_observe::view::{InstanceView, ReplicaView, View};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
@@ -317,7 +317,7 @@ mod tests {
 
     use super::*;
     use epaxos_core::lesson::Lesson;
-    use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
+    use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect};
     use epaxos_protocol::event::Event;
 
     #[test]

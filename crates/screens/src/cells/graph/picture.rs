@@ -9,7 +9,7 @@ use crate::cells::graph::relation::{KnownInstance, Successors};
 use crate::cells::graph::route::EdgeRouter;
 use crate::cells::graph::surroundings::{Stub, Surroundings, stubs};
 use crate::cells::graph::window::{GraphWindow, Shown};
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 

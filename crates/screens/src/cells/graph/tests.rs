@@ -14,9 +14,9 @@ use crate::cells::graph::picture::{GraphPicture, PictureAnchor, PictureRequest, 
 use crate::cells::graph::surroundings::StubReason;
 use crate::cells::graph::window::{ZOOM, ZOOM_MAX};
 use crate::cells::theme::Theme;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::edges::depends;
-use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::edges::depends;
+use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};

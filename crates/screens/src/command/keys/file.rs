@@ -17,7 +17,7 @@ use crate::command::keys::press::char;
 use crate::command::keys::{Binding, KeyBindings, KeyContext, KeyPress};
 use crate::command::row::Row;
 use crate::input::KeyCode;
-use epaxos_core::observe::former_names::Named;
+use epaxos_observe::text::former_names::Named;
 
 /// An error in a key file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

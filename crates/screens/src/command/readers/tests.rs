@@ -6,7 +6,7 @@ use crate::command::exporting::{Export, ExportFormat};
 use crate::command::ids::Screen;
 use crate::command::line::Line;
 use crate::command::pane_key::PaneKey;
-use epaxos_core::export::Format;
+use epaxos_analysis::export::Format;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 

@@ -22,14 +22,14 @@ use crate::model::context::requests::Pending;
 use crate::model::context::showing::Showing;
 use crate::model::context::{Context, Severity};
 use epaxos_core::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::StepCount;
 use epaxos_core::script::command::{Inspection, NetworkChange, ScriptCommand};
 use epaxos_core::script::service::{Clock, ScriptRequest};
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::view::View;
 
 /// Executes a command on the displayed replay. If the command has an effect, and the branch is
 /// read-only or has later steps, the command starts a new branch.

@@ -8,8 +8,8 @@ use crate::model::actions::timeline::jump;
 use crate::model::actions::timeline::show_replay;
 use crate::model::context::observed::Origin;
 use crate::model::context::{Context, Severity};
-use epaxos_core::control::cluster::Cluster;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::cluster::Cluster;
 
 /// Starts a branch at the displayed position, and shows it.
 pub(super) fn begin_branch(cx: &mut Context, name: Option<&str>) -> Result<(), String> {

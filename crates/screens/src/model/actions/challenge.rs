@@ -10,14 +10,14 @@ use crate::model::actions::timeline::open_cluster;
 use crate::model::context::challenge::ActiveChallenge;
 use crate::model::context::observed::Origin;
 use crate::model::context::{Context, Navigation, Severity};
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::log::instance_of;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::replay_step::ReplayStep;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand, StepCount};
 use epaxos_core::script::stepping::{next_input, steppable};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::events::log::instance_of;
+use epaxos_observe::events::replay_step::ReplayStep;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::view::View;
 
 impl Context {
     /// Returns the challenge, if its rules apply to the displayed cluster.

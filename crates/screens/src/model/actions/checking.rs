@@ -15,11 +15,11 @@ use crate::model::context::course::active::letters;
 use crate::model::context::faults::is_faulty;
 use crate::model::context::player::Ahead;
 use crate::model::context::showing::Showing;
-use epaxos_core::observe::links::LinkId;
 use epaxos_core::script::command::Inspection;
 use epaxos_core::script::command::NetworkChange;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::command::StepCount;
+use epaxos_observe::network::links::LinkId;
 
 /// Why an action is of no use now.
 #[derive(Clone, Debug, PartialEq, Eq)]

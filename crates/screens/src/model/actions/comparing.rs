@@ -5,9 +5,9 @@ use crate::cells::text;
 use crate::command::action::PastAction;
 use crate::model::actions::jobs::seek_first;
 use crate::model::context::Context;
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::compare::{Comparison, ComparisonRow, compare};
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::text::count::counted;
 
 /// Shows the differences between two branches. The default of the first is the parent of the
 /// current branch, and the default of the second is the current branch.
@@ -35,7 +35,7 @@ pub(super) fn compare_branches(
     for branch in [one, other] {
         ends.push(run_tree.at(branch, u64::MAX).map_err(|error| error.to_string())?);
     }
-    let views = [0, 1].map(|run| epaxos_core::control::cluster::Cluster::view(&ends[run]));
+    let views = [0, 1].map(|run| epaxos_observe::control::cluster::Cluster::view(&ends[run]));
     let comparison = compare(views);
     let names = [one, other].map(|id: BranchId| {
         run_tree.get(id).map_or_else(String::new, |branch| branch.name.clone())

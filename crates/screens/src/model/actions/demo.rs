@@ -7,8 +7,8 @@ use crate::model::actions::submitting::submit;
 use crate::model::context::demo::{Cue, Demo};
 use crate::model::context::observed::Observed;
 use crate::model::context::{Context, Severity};
-use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::command::{NetworkChange, ScriptCommand};
+use epaxos_observe::network::slow_motion::SlowMotion;
 
 /// Starts the demo with the next tick.
 pub(crate) fn start_demo(cx: &mut Context) {

@@ -5,8 +5,8 @@ use crate::model::actions::checking::check_reset;
 use crate::model::actions::jobs::cancel_search;
 use crate::model::context::Context;
 use crate::model::context::RunKind;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::text::count::counted;
 
 impl Context {
     /// Returns whether the monitor saves this run when it ends. The data of other clusters stays

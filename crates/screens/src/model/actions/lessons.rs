@@ -24,7 +24,7 @@ use crate::model::context::course::list::ListRow;
 use crate::model::context::course::list::Listed;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::lesson::Lesson;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 
 /// Offers lessons, which have a name each. Starts the chosen one, or shows the list.
 pub(crate) fn open_lessons(

@@ -12,11 +12,11 @@ use crate::model::context::Severity;
 use crate::model::context::observed::Observed;
 use crate::model::context::observed::Origin;
 use crate::model::context::outage::Outage;
-use epaxos_core::control::request::Report;
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::events::cluster_event::ClusterEvent;
 
 /// Processes reports of the live cluster.
 pub(crate) fn on_reports(cx: &mut Context, reports: Vec<Report>) {

@@ -3,8 +3,8 @@
 use crate::command::rates::{DEFAULT_RATE, PRESENTATION_RATE, RateChange};
 use crate::model::actions::following::release_views;
 use crate::model::context::{Context, Severity};
-use epaxos_core::observe::log::EntryId;
 use epaxos_core::script::command::{ScriptCommand, StepCount};
+use epaxos_observe::events::log::EntryId;
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {

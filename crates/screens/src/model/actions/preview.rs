@@ -4,12 +4,12 @@ use crate::model::actions::branch_execution::serve_branch;
 use crate::model::actions::requests::send;
 use crate::model::actions::submitting::submit;
 use crate::model::context::{Context, Navigation, Severity};
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::network::{Delivery, HeldBy};
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::service::Order;
 use epaxos_core::script::stepping::steppable;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::conditions::{Delivery, HeldBy};
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::id::MessageId;
 
 impl Context {

@@ -3,9 +3,9 @@
 use crate::command::pane_key::Movement;
 use crate::model::context::questions::{QuestionSelection, SelectedSubject};
 use crate::model::context::{Context, Navigation, Severity};
-use epaxos_core::explain::answer::Answer;
-use epaxos_core::explain::explain;
-use epaxos_core::explain::question::{About, Question};
+use epaxos_analysis::explain::answer::Answer;
+use epaxos_analysis::explain::explain;
+use epaxos_analysis::explain::question::{About, Question};
 
 impl Context {
     /// Returns the available questions: the typed one first, then the suggested ones.

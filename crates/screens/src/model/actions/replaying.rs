@@ -16,12 +16,13 @@ use crate::model::context::jobs::Job;
 use crate::model::context::observed::Origin;
 use crate::model::context::replay::Replay;
 use epaxos_core::Cluster;
-use epaxos_core::control::free_run::{self, FREE_RUN_MAX};
-use epaxos_core::control::stepwise::{Stepwise, deliver_with_faults};
 use epaxos_core::script::stepping::steppable;
 use epaxos_core::timeline::tree::Branch;
 use epaxos_core::timeline::tree::Seek;
 use epaxos_core::timeline::what_if::WhatIf;
+use epaxos_observe::control::free_run;
+use epaxos_observe::control::free_run::FREE_RUN_MAX;
+use epaxos_observe::control::stepwise::{Stepwise, deliver_with_faults};
 
 /// The result of one slice.
 enum AdvanceResult {

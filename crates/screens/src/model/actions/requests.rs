@@ -4,9 +4,9 @@ use crate::command::front_end::FrontEnd;
 use crate::model::context::Context;
 use crate::model::context::observed::{Observed, Origin};
 use crate::model::effect::UiEffect;
-use epaxos_core::control::serving::Serving;
 use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_core::script::service::{Order, ScriptRequest};
+use epaxos_observe::control::serving::Serving;
 
 /// Returns what a command means in a monitor, where `step` is that of the player.
 pub(super) fn order_of(cx: &Context, command: ScriptCommand) -> Order {

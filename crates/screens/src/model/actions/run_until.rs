@@ -12,11 +12,11 @@ use crate::model::context::jobs::BranchAdvance;
 use crate::model::context::jobs::Job;
 use crate::model::context::run_until::RunUntil;
 use crate::model::context::{Context, Severity};
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::command::{ScriptCommand, StepCount};
-use epaxos_core::script::words::time_word;
 use epaxos_core::timeline::goal::Goal;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::text::time::time_word;
 
 /// Executes `until`.
 pub(crate) fn execute_until(cx: &mut Context, goal: Goal) {

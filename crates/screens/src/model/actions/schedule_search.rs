@@ -8,11 +8,11 @@ use crate::model::context::checks::Checks;
 use crate::model::context::jobs::SearchStart;
 use crate::model::context::task::Work;
 use crate::model::context::{Context, Severity};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::View;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 use epaxos_protocol::rules::removed::RemovedRule;
 
 /// Starts the search for a schedule that reaches a goal.

@@ -4,7 +4,7 @@
 use crate::model::context::Context;
 use crate::model::context::demo::Demo;
 use crate::model::context::observed::Observed;
-use epaxos_core::explain::Story;
+use epaxos_analysis::explain::Story;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::id::InstanceId;
 

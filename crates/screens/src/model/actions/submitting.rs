@@ -9,9 +9,9 @@ use crate::model::actions::requests::send_request;
 use crate::model::context::Context;
 use crate::model::context::Severity;
 use crate::model::context::observed::Origin;
-use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::script::command::MessageSelector;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_protocol::time::Time;
 
 /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on

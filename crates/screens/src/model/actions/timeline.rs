@@ -15,11 +15,11 @@ use crate::model::context::replay::{Covered, Replay};
 use crate::model::context::selection::Selection;
 use crate::model::context::timers::Timers;
 use crate::model::context::{Context, Navigation, Severity};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::count::counted;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::text::count::counted;
 
 impl Context {
     /// Whether the screen shows the end of a branch that can follow the clock.
@@ -204,7 +204,7 @@ pub(crate) fn report_position(cx: &mut Context, result: Result<(), String>) {
     }
     let (_, at) = cx.timeline.position();
     let sentence = at.checked_sub(1).and_then(|last| cx.view().log.get(last));
-    let sentence = sentence.map(|entry| epaxos_core::explain::sentence(cx.view(), entry));
+    let sentence = sentence.map(|entry| epaxos_analysis::explain::sentence(cx.view(), entry));
     let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
     cx.tell(Notice::Position(sentence));
     // The narration has this sentence already.

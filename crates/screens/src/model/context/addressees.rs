@@ -1,8 +1,8 @@
 //! The replicas that a command needs. If the command fails while one of them is unavailable, that is the likely cause.
 
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::{Inspection, MessageSelector, ScriptCommand};
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 

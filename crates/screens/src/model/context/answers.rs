@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::cells::text;
 use crate::model::context::Severity;
 use crate::model::context::notice::Source;
-use epaxos_core::observe::count::counted;
+use epaxos_observe::text::count::counted;
 
 /// A result of one line.
 #[derive(Clone, Debug)]

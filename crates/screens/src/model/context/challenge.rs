@@ -15,9 +15,9 @@ use epaxos_core::challenge::Challenge;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::real_rule::Rescue;
 use epaxos_core::lesson::LessonError;
-use epaxos_core::observe::count::counted;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::text::count::counted;
 
 /// A challenge in progress.
 pub(crate) struct ActiveChallenge {

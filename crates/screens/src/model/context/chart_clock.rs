@@ -3,7 +3,7 @@
 use std::mem;
 use std::time::Duration;
 
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ChartClock {

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use epaxos_core::check::{DecisionChecker, Property, RunChecker, Violation};
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::check::{DecisionChecker, Property, RunChecker, Violation};
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step};
+use epaxos_observe::view::View;
 
 /// The checker of the displayed run.
 #[derive(Clone, Debug)]

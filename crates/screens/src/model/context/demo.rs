@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use epaxos_core::observe::load::{LoadRate, LoadSettings};
-use epaxos_core::observe::slow_motion::SlowMotion;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::{NetworkChange, ScriptCommand};
+use epaxos_observe::network::load::{LoadRate, LoadSettings};
+use epaxos_observe::network::slow_motion::SlowMotion;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::TimerKind;
 use epaxos_protocol::id::{InstanceId, ReplicaId};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use epaxos_core::observe::view::{ReplicaView, View};
+use epaxos_observe::view::{ReplicaView, View};
 use epaxos_protocol::command::Key;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;

@@ -1,7 +1,7 @@
 //! The commands whose clients got an error after the proposal. Their outcome is unknown to the client, but
 //! the monitor sees what becomes of them.
 
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::{Payload, RequestId};
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::{Path, Phase};

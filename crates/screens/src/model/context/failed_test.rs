@@ -1,6 +1,6 @@
 //! The verdict of the grader on the displayed run.
 
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::InstanceId;
 
 /// A test that the displayed replicas have failed. The grader has more rules than the monitor's checks.

@@ -1,7 +1,7 @@
 //! The faults of links, as the network conditions describe them.
 
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::links::LinkId;
 
 /// Whether a link has a fault: a cut, losses, duplicates or delays.
 pub fn is_faulty(conditions: &NetworkConditions, link: LinkId) -> bool {

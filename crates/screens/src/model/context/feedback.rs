@@ -10,10 +10,10 @@ use crate::model::context::notice::AnswerNotice;
 use crate::model::context::notice::Notice;
 use crate::model::context::requests::Consent;
 use crate::model::effect::UiEffect;
-use epaxos_core::explain::answer::ClauseLink;
-use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
+use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::events::results::{ENTRIES_SHOWN, brief};
 use epaxos_protocol::command::Outcome;
 use epaxos_protocol::command::text as word;
 use epaxos_protocol::id::MessageId;
@@ -162,7 +162,7 @@ pub enum Navigation {
     /// Show the details of the selected instance on the main screen.
     Violation,
     /// Show the checks, with this number in the list of properties.
-    Checks(epaxos_core::check::Property),
+    Checks(epaxos_analysis::check::Property),
     /// Select an event in every list of events, until the cluster continues.
     Event(EntryId),
     /// Select a message in the list of held ones, and focus the list.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::view::View;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 
 /// The number of held messages.

@@ -5,12 +5,12 @@ use crate::command::action::Action;
 use crate::model::context::run_until::RunUntil;
 use crate::model::context::task::Task;
 use crate::model::context::task::Ticket;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::View;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::tree::Seek;
 use epaxos_core::timeline::what_if::WhatIf;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 use epaxos_protocol::time::Time;
 use std::time::Duration;
 

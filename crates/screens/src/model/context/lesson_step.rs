@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::log::{instance_of, proposed_instance};
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::log::{instance_of, proposed_instance};
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::id::{InstanceId, MessageId};
 
 /// When each step of the run happens, and how far the film has come.

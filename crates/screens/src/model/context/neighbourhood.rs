@@ -1,7 +1,7 @@
 //! How much of the dependency graph around the selected instance the monitor shows.
 
 use crate::cells::graph::window::{ZOOM, ZOOM_MAX};
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The part of the dependency graph around the selected instance.

@@ -2,11 +2,11 @@
 
 use crate::model::context::checks::Checks;
 use crate::model::context::requests::PendingCommands;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::proposals::{Answer, Proposals};
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::proposals::{Answer, Proposals};
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::View;
 
 /// A cluster as its reports show it.
 pub(crate) struct Observed {

@@ -4,7 +4,7 @@
 use crate::cells::text::listed;
 use crate::model::context::addressees::Addressees;
 use crate::model::context::reach;
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 

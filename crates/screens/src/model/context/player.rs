@@ -5,9 +5,9 @@ use std::time::Duration;
 use crate::command::rates::RateChange;
 use crate::model::context::playback::Playback;
 use crate::model::context::waits::Waits;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::stepping::next_input;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_protocol::id::ReplicaId;
 
 /// What follows the displayed position.

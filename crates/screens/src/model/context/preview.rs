@@ -1,7 +1,7 @@
 //! The predicted effect of the selected message or timer.
 
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::control::request::ScriptResult;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::control::request::ScriptResult;
 
 /// The prediction for the selected message or timer.
 #[derive(Clone, Debug, Default)]

@@ -1,9 +1,9 @@
 //! The selected question about the selection, and the selected clause of its answer.
 
 use crate::model::context::selection::Selection;
-use epaxos_core::explain::question::Question;
-use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::question::Question;
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected question and clause.

@@ -1,7 +1,7 @@
 //! Which members can reach each other, and whether any of them has a majority.
 
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::view::View;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 

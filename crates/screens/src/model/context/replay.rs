@@ -4,18 +4,18 @@ use std::time::Duration;
 
 use crate::model::context::observed::Observed;
 use crate::model::context::selection::Selection;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::free_run::FREE_RUN_MAX;
-use epaxos_core::control::request::Report;
-use epaxos_core::control::serving::Serving;
-use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
-use epaxos_core::observe::view::BreakpointHit;
 use epaxos_core::script::service::{Clock, ScriptRequest, Service};
 use epaxos_core::script::stepping::steppable;
-use epaxos_core::script::words::time_word;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::free_run::FREE_RUN_MAX;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::serving::Serving;
+use epaxos_observe::control::stepwise::{Stepwise, TimedEvent};
+use epaxos_observe::text::time::time_word;
+use epaxos_observe::view::BreakpointHit;
 use epaxos_protocol::id::ReplicaId;
 
 /// A position of a branch, replayed in a simulated cluster.

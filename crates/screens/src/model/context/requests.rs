@@ -8,10 +8,10 @@ use crate::model::context::addressees::Addressees;
 use crate::model::context::doubts::Doubt;
 use crate::model::context::outage::Outage;
 use crate::model::context::preview::Preview;
-use epaxos_core::control::proposals::{Answer, Proposal};
-use epaxos_core::control::request::Progress;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::{ScriptCommand, StepCount};
+use epaxos_observe::control::proposals::{Answer, Proposal};
+use epaxos_observe::control::request::Progress;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 
 /// The commands on their way to a cluster.

@@ -1,8 +1,8 @@
 //! The state of the command `until`.
 
-use epaxos_core::observe::view::BreakpointHit;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::goal::Goal;
+use epaxos_observe::view::BreakpointHit;
 
 /// A run of the live cluster until it reaches a goal.
 #[derive(Clone, Debug)]

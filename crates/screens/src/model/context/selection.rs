@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use crate::model::context::following::Following;
 use crate::model::context::showing::Showing;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::log::{Entry, EntryId, proposed_instance};
-use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::events::log::{Entry, EntryId, proposed_instance};
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::view::View;
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected items.

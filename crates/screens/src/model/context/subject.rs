@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use epaxos_core::explain::{Story, joined_ballots};
-use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::{Story, joined_ballots};
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::InstanceId;

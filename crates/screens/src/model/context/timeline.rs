@@ -7,18 +7,18 @@ use crate::model::context::lesson_step::{Quiz, StepFilm};
 use crate::model::context::notice::Source;
 use crate::model::context::observed::{Observed, Origin};
 use crate::model::context::replay::Covered;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::proposals::Answer;
-use epaxos_core::control::request::Report;
-use epaxos_core::control::serving::Serving;
-use epaxos_core::control::stepwise::Stepwise;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::replay_step::ReplayInput;
-use epaxos_core::observe::view::{BreakpointHit, View};
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::proposals::Answer;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::serving::Serving;
+use epaxos_observe::control::stepwise::Stepwise;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::events::replay_step::ReplayInput;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::{BreakpointHit, View};
 
 pub(crate) use crate::model::context::replay::Replay;
 

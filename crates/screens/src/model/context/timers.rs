@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::stepwise::Stepwise;
-use epaxos_core::observe::cluster_event::StepInput;
-use epaxos_core::observe::slow_motion::SlowMotion;
-use epaxos_core::observe::view::View;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::stepwise::Stepwise;
+use epaxos_observe::events::cluster_event::StepInput;
+use epaxos_observe::network::slow_motion::SlowMotion;
+use epaxos_observe::view::View;
 use epaxos_protocol::event::Timer;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;

@@ -5,9 +5,9 @@ use std::time::Duration;
 use crate::cells::text;
 use crate::model::context::reach;
 use crate::model::context::timers::Timers;
-use epaxos_core::observe::network::HeldBy;
-use epaxos_core::observe::slow_motion::SlowMotion;
-use epaxos_core::observe::view::View;
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::network::slow_motion::SlowMotion;
+use epaxos_observe::view::View;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 

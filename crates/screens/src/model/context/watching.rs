@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::command::WatchRequest;
 use epaxos_core::script::watch::Watch;
+use epaxos_observe::control::request::ScriptResult;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 
 /// A watch and its latest lines.

@@ -26,7 +26,7 @@ use crate::model::monitor::runs::bring_forward;
 use crate::model::monitor::runs::cover;
 use crate::model::monitor::runs::new_run;
 use epaxos_core::lesson::Lesson;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::ClusterConfig;
 use std::collections::BTreeMap;
 
 impl Monitor {

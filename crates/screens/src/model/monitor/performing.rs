@@ -30,7 +30,7 @@ use crate::model::monitor::course::follow_course;
 use crate::model::monitor::runs::quit;
 use crate::model::monitor::runs::request_demo;
 use crate::model::monitor::runs::reset;
-use epaxos_core::export::space_time::DiagramPart;
+use epaxos_analysis::export::space_time::DiagramPart;
 
 impl Monitor {
     /// Parses a line. A term of the glossary explains itself.

@@ -21,9 +21,9 @@ use crate::model::context::run_kind::Role;
 use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
 use epaxos_core::Cluster;
-use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::view::View;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::view::View;
 use std::mem;
 
 impl Monitor {

@@ -8,10 +8,10 @@ use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
 use crate::model::wins::{Win, Wins};
 use epaxos_core::challenge::attempt::Attempt;
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::token;
 use epaxos_core::timeline::link::{self, LinkedLesson};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::text::count::counted;
 
 impl Monitor {
     /// Takes over the wins that the front end has stored.

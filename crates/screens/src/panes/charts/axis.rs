@@ -15,8 +15,8 @@ use crate::panes::charts::marks::{self, LabelRow, Placed};
 use crate::panes::charts::scale::LABELS;
 use crate::widgets::draw::draw_lines;
 use crate::widgets::draw::offers::columns;
-use epaxos_core::observe::series::Series;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_observe::metrics::series::Series;
 
 /// Each second has the same whole number of columns. They narrow while the run is young, and then scroll.
 pub(crate) struct TimeAxis<'a> {

@@ -17,7 +17,7 @@ use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::marks::LabelRow;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, short_time};
 use crate::widgets::draw::offers;
-use epaxos_core::observe::series::{Stage, Tally};
+use epaxos_observe::metrics::series::{Stage, Tally};
 use epaxos_protocol::instance::{Path, Phase};
 
 /// Returns the legend with the paths that have occurred, the fullest form first.

@@ -9,8 +9,8 @@ use crate::cells::theme::Theme;
 use crate::model::context::Context;
 use crate::panes::charts::commands;
 use crate::panes::charts::scale::{micros, short_time};
-use epaxos_core::explain::Obstacle;
-use epaxos_core::observe::series::{LONG_WAIT, Series, Stage, Tally};
+use epaxos_analysis::explain::Obstacle;
+use epaxos_observe::metrics::series::{LONG_WAIT, Series, Stage, Tally};
 use epaxos_protocol::instance::Path;
 
 /// The figures of the last seconds.

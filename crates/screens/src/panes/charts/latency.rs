@@ -12,7 +12,7 @@ use crate::model::context::Context;
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, round_time, short_time};
-use epaxos_core::observe::series::{LONG_WAIT, Stage};
+use epaxos_observe::metrics::series::{LONG_WAIT, Stage};
 use epaxos_protocol::instance::Phase;
 
 /// The latencies of one second.

@@ -9,7 +9,7 @@ use ratatui::text::{Line, Span};
 
 use crate::cells::theme::Theme;
 use crate::widgets::draw::offers::columns;
-use epaxos_core::observe::series::Mark;
+use epaxos_observe::metrics::series::Mark;
 
 /// A mark and its column.
 pub(crate) type Placed<'a> = (u16, &'a Mark);

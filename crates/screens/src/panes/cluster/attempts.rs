@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::panes::counters::reply_to;
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::log::{Entry, EntryId};
-use epaxos_core::observe::view::View;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::log::{Entry, EntryId};
+use epaxos_observe::view::View;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};

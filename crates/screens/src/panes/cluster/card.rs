@@ -14,7 +14,7 @@ use crate::model::context::lesson_step::Quiz;
 use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{command_name, dependencies, members};
-use epaxos_core::observe::view::InstanceView;
+use epaxos_observe::view::InstanceView;
 use epaxos_protocol::event::TimerKind;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::MessageKind;

@@ -10,7 +10,7 @@ use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::Marker;
 use crate::widgets::draw::phases::kind_style;
-use epaxos_core::control::pending_input::PendingInput;
+use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_protocol::id::MessageId;
 
 /// A message, and its name if that has room.

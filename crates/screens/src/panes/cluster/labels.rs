@@ -9,8 +9,8 @@ use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::Marker;
 use crate::widgets::draw::command_name;
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::links::LinkId;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::message::{Message, MessageKind};
 

@@ -13,7 +13,7 @@ use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::between;
 use crate::panes::cluster::traffic::{Marker, cut_at};
 use crate::widgets::draw::phases::kind_style;
-use epaxos_core::observe::links::LinkId;
+use epaxos_observe::network::links::LinkId;
 
 /// Draws the links. Those between the sides of a partition are absent, and any other cut breaks its link once.
 pub(super) fn render(

@@ -7,7 +7,7 @@ use ratatui::widgets::Clear;
 
 use crate::model::context::Context;
 use crate::panes::cluster::places::{Point, between};
-use epaxos_core::observe::links::LinkId;
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 
 /// The picture in an area. Its unit is a cell.

@@ -2,7 +2,7 @@
 
 use std::f64::consts::TAU;
 
-use epaxos_core::observe::topology::Topology;
+use epaxos_observe::network::topology::Topology;
 use epaxos_protocol::id::ReplicaId;
 
 /// A point, as its distances from the left and from the top.

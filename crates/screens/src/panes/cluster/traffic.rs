@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::model::context::Context;
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::log::{Entry, EntryId};
-use epaxos_core::observe::network::HeldBy;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::log::{Entry, EntryId};
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::network::links::LinkId;
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::id::{InstanceId, MessageId};
 use epaxos_protocol::message::{Envelope, MessageKind};
 

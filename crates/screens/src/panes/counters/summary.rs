@@ -1,8 +1,8 @@
 //! The counters of messages in few rows. The rows always add up to all messages.
 
 use crate::widgets::draw::counts;
-use epaxos_core::observe::series::Series;
-use epaxos_core::observe::view::View;
+use epaxos_observe::metrics::series::Series;
+use epaxos_observe::view::View;
 use epaxos_protocol::message::MessageKind;
 
 /// One kind, a request with its reply, or all kinds without a row of their own.

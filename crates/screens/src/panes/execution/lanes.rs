@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_core::observe::edges::{EdgeLimits, dependencies};
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
+use epaxos_observe::view::edges::{EdgeLimits, dependencies};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The lanes of the visible rows, as text.

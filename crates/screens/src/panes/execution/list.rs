@@ -3,8 +3,8 @@
 use crate::model::context::selection::Selection;
 use crate::panes::pane::ListFilter;
 use crate::widgets::list::ListState;
-use epaxos_core::observe::fields::EventFields;
-use epaxos_core::observe::view::View;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The list of instances and the position in it. It shows the instances that one replica has

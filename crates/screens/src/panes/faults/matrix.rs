@@ -11,7 +11,7 @@ use crate::cells::theme::Theme;
 use crate::model::context::Context;
 use crate::widgets::draw::clock;
 use crate::widgets::draw::members;
-use epaxos_core::observe::links::LinkId;
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 
 /// The width of a row's name with its mark.

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use crate::model::context::Context;
 use crate::model::context::faults::is_faulty;
 use crate::widgets::draw::reason;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::filter::Filter;
-use epaxos_core::observe::links::{Delay, LinkId};
 use epaxos_core::script::words::delay_word;
+use epaxos_observe::network::filter::Filter;
+use epaxos_observe::network::links::{Delay, LinkId};
+use epaxos_observe::text::count::counted;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the number of faulty links and of replicas that are down.

@@ -2,8 +2,8 @@
 //! search step by step.
 
 use crate::widgets::list::ListState;
-use epaxos_core::observe::component_search::{ComponentSearch, SearchMove};
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
+use epaxos_observe::view::component_search::{ComponentSearch, SearchMove};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// A view of the graph.

@@ -24,9 +24,9 @@ use crate::widgets::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::attempt::{Attempt, Ending, PossibleMove};
 use epaxos_core::challenge::real_rule::Rescue;
-use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::lesson::find_lesson;
-use epaxos_core::observe::count::counted;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::text::count::counted;
 
 /// The content of the pane.
 pub(super) struct ChallengePage {

@@ -27,7 +27,7 @@ use crate::panes::pane::Placement;
 use crate::widgets::draw::{draw_lines, framed, legend, markup, offers, row_of};
 use crate::widgets::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
-use epaxos_core::observe::count::counted;
+use epaxos_observe::text::count::counted;
 
 /// The whole text of the pane.
 #[derive(Default)]

@@ -6,7 +6,7 @@ use ratatui::text::Line;
 use crate::cells::text;
 use crate::model::context::Context;
 use crate::panes::logs::column::Column;
-use epaxos_core::observe::view::{InstanceView, ReplicaView, View};
+use epaxos_observe::view::{InstanceView, ReplicaView, View};
 use epaxos_protocol::epoch::{Standing, member_list};
 use epaxos_protocol::id::InstanceId;
 

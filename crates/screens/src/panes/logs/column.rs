@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::view::ReplicaView;
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::view::ReplicaView;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::context::Context;
-use epaxos_core::observe::interference::AccessedKeys;
-use epaxos_core::observe::view::InstanceView;
+use epaxos_observe::view::InstanceView;
+use epaxos_observe::view::interference::AccessedKeys;
 use epaxos_protocol::command::{Key, Payload};
 use epaxos_protocol::id::InstanceId;
 

@@ -13,7 +13,7 @@ use crate::panes::logs::bounds;
 use crate::panes::logs::conflicts::MARK;
 use crate::panes::pane::Placement;
 use crate::widgets::draw::{framed_view, legend, members, room_for_remark};
-use epaxos_core::check::Property;
+use epaxos_analysis::check::Property;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::rules::removed::RemovedRule;
 

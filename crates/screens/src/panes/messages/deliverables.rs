@@ -1,11 +1,11 @@
 //! The list of held messages, and of the timers of paused replicas.
 
 use crate::widgets::list::ListState;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::fields::EventFields;
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::query::Query;
-use epaxos_core::observe::view::View;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::view::View;
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 

@@ -6,9 +6,9 @@ use ratatui::text::{Line, Span};
 use crate::cells::text;
 use crate::cells::text::{cell, number};
 use crate::model::context::Context;
-use epaxos_core::observe::count::noun;
-use epaxos_core::observe::counters::Counters;
-use epaxos_core::observe::series::Stage;
+use epaxos_observe::metrics::counters::Counters;
+use epaxos_observe::metrics::series::Stage;
+use epaxos_observe::text::count::noun;
 use epaxos_protocol::instance::Path;
 
 /// The rows of the latencies.

@@ -13,8 +13,8 @@ use crate::panes::space_time::lifelines::Down;
 use crate::panes::space_time::rows::{DiagramItem, SpaceTime};
 use crate::panes::space_time::words;
 use crate::widgets::draw::phases::kind_style;
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::network::HeldBy;
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::view::in_flight::Flight;
 
 /// The diagram, with everything that drawing it needs.
 pub(crate) struct Diagram<'a> {

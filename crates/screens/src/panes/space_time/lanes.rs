@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use crate::panes::space_time::rows::SpaceTime;
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 
 /// The columns of the lanes, for one size of the pane.

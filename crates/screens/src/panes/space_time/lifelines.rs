@@ -1,10 +1,10 @@
 //! The line of each lane at a row: a gap while the replica is down, and another line while it is sealed
 //! or joins.
 
-use epaxos_core::observe::cluster_event::StepInput;
-use epaxos_core::observe::log::Entry;
-use epaxos_core::observe::members::replaced_membership;
-use epaxos_core::observe::view::View;
+use epaxos_observe::events::cluster_event::StepInput;
+use epaxos_observe::events::log::Entry;
+use epaxos_observe::view::View;
+use epaxos_observe::view::members::replaced_membership;
 use epaxos_protocol::epoch::{Membership, Standing};
 use epaxos_protocol::event::ChangeEvent;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};

@@ -9,8 +9,8 @@ use ratatui::widgets::canvas::{Canvas, Line};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::End;
 use crate::panes::space_time::rows::OVERVIEW_EVENTS;
-use epaxos_core::observe::causality::CausalOrder;
-use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_observe::causality::CausalOrder;
+use epaxos_observe::events::cluster_event::StepInput;
 
 /// Draws the messages of as many rows as fit, from the first visible one. Time runs down. A line
 /// leads from the row in which a message was sent to the row in which it arrived.

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use crate::model::context::following::Following;
 use crate::widgets::list::ListState;
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
-use epaxos_core::observe::fields::EventFields;
-use epaxos_core::observe::in_flight::Flight;
-use epaxos_core::observe::log::{Entry, EntryId};
-use epaxos_core::observe::query::Query;
-use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::observe::view::View;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::log::{Entry, EntryId};
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::network::query::Query;
+use epaxos_observe::view::View;
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
 pub(crate) use crate::panes::space_time::lifelines::Down;

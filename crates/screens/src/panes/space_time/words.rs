@@ -2,9 +2,9 @@
 
 use crate::cells::text;
 use crate::widgets::draw::members;
-use epaxos_core::explain::proposal;
-use epaxos_core::observe::log::Entry;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::proposal;
+use epaxos_observe::events::log::Entry;
+use epaxos_observe::view::View;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::instance::{Path, Phase};
 use epaxos_protocol::message::{ChangeMessage, Envelope, Message, MessageKind};

@@ -5,10 +5,10 @@ use std::collections::VecDeque;
 use crate::model::context::following::Following;
 use crate::panes::pane::ListFilter;
 use crate::widgets::list::ListState;
-use epaxos_core::observe::fields::EventFields;
-use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::observe::view::View;
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::view::View;
 
 /// The displayed lines and the selection. The list identifies lines by their numbers, so that the
 /// position does not change when older lines are truncated.

@@ -10,7 +10,7 @@ use crate::command::offer::Offer;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
-use epaxos_core::explain::answer::Answer;
+use epaxos_analysis::explain::answer::Answer;
 
 /// Returns the question and its answer in lines of at most `columns`. If they exceed `rows`, the
 /// first lines are omitted so that the selected clause is visible.

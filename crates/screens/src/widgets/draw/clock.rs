@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use crate::cells::text;
 use crate::model::context::Context;
-use epaxos_core::observe::cluster_event::StepInput;
-use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::view::View;
+use epaxos_observe::events::cluster_event::StepInput;
+use epaxos_observe::events::log::EntryId;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 
 /// Formats the time that a replica has measured between two steps. If the speed has changed in between, only

@@ -1,7 +1,7 @@
 //! The name of an instance's commands in the picture of the cluster.
 
 use crate::model::context::Context;
-use epaxos_core::observe::interference::namesake;
+use epaxos_observe::view::interference::namesake;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::InstanceId;
 

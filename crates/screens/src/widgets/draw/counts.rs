@@ -7,8 +7,8 @@ use ratatui::text::Span;
 use crate::cells::text::{brief, number};
 use crate::cells::theme::Theme;
 use crate::model::context::Context;
-use epaxos_core::observe::counters::Counters;
-use epaxos_core::observe::view::View;
+use epaxos_observe::metrics::counters::Counters;
+use epaxos_observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 

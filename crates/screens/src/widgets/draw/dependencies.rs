@@ -1,8 +1,8 @@
 //! The dependencies of an instance as text.
 
 use crate::cells::graph::relation::named;
-use epaxos_core::explain::proposal;
-use epaxos_core::observe::view::View;
+use epaxos_analysis::explain::proposal;
+use epaxos_observe::view::View;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::{Message, MessageKind};

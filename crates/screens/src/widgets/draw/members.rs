@@ -3,7 +3,7 @@
 use ratatui::style::Style;
 
 use crate::model::context::Context;
-use epaxos_core::observe::epochs::MemberState;
+use epaxos_observe::view::epochs::MemberState;
 use epaxos_protocol::event::ChangeEvent;
 use epaxos_protocol::id::ReplicaId;
 

@@ -2,7 +2,7 @@
 
 use crate::model::context::Context;
 use crate::model::context::neighbourhood::observer;
-use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, SlowPathReason};
 use epaxos_protocol::id::ReplicaId;

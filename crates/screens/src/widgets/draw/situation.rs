@@ -6,9 +6,9 @@ use crate::command::offer::Offer;
 use crate::model::context::lesson_step::Quiz;
 use crate::model::context::player::Ahead;
 use crate::model::context::{Context, reach};
-use epaxos_core::observe::epochs::MemberState;
-use epaxos_core::observe::view::View;
 use epaxos_core::script::stepping::next_to_wake;
+use epaxos_observe::view::View;
+use epaxos_observe::view::epochs::MemberState;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 

@@ -6,7 +6,7 @@ use crate::cells::glyphs;
 use crate::cells::text;
 use crate::model::context::Context;
 use crate::widgets::draw::command_name;
-use epaxos_core::explain::Story;
+use epaxos_analysis::explain::Story;
 
 /// Returns at most `rows` lines. The last reason gets its room first, then the last sentence, and then the
 /// others from the newest on.

@@ -8,8 +8,8 @@ use crate::model::context::{Context, reach};
 use crate::widgets::draw::values;
 use crate::widgets::draw::values::KEY;
 use crate::widgets::draw::{situation, welcome};
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::links::LinkId;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.

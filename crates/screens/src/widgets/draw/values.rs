@@ -1,6 +1,6 @@
 //! The key and the values of the writes that the screen offers.
 
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 use epaxos_protocol::command::Operation;
 
 /// Returns a number above those that the key has, and those that are on their way to it.

@@ -13,7 +13,7 @@ use crate::model::context::showing::Showing;
 use crate::model::context::{Context, reach};
 use crate::widgets::draw::draw_lines;
 use crate::widgets::prose::Block;
-use epaxos_core::observe::view::View;
+use epaxos_observe::view::View;
 
 /// A line to type, and its effect.
 type Invitation = (String, String);

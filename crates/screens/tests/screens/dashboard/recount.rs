@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeBounds};
 use std::time::Duration;
 
-use epaxos_core::control::request::Report;
-use epaxos_core::control::stepwise::Stepwise;
-use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::{Cluster, ClusterConfig, ScriptCommand, Session, SimulatedCluster};
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::stepwise::Stepwise;
+use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;

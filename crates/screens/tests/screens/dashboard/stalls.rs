@@ -2,8 +2,8 @@
 
 use std::num::NonZeroU64;
 
-use epaxos_core::explain::Obstacle;
-use epaxos_core::observe::cluster_event::{
+use epaxos_analysis::explain::Obstacle;
+use epaxos_observe::events::cluster_event::{
     ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
 };
 use epaxos_protocol::id::ReplicaId;

@@ -10,9 +10,9 @@ use tokio::time::Instant;
 
 use crate::live::cluster::LiveCluster;
 use crate::net::batching::Batching;
-use epaxos_core::control::burst::Writes;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::error::ControlError;
+use epaxos_observe::control::burst::Writes;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::error::ControlError;
 
 /// What the present burst has learned about the cluster.
 #[derive(Debug, Default)]

@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::live::cluster::LiveCluster;
-use epaxos_core::control::error::ControlError;
-use epaxos_core::control::stepwise::Stepwise;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::control::stepwise::Stepwise;
 use epaxos_protocol::time::Time;
 
 impl LiveCluster {

@@ -3,9 +3,9 @@
 
 use crate::live::cluster::LiveCluster;
 use crate::replica::driver::UserOperation;
-use epaxos_core::control::delays::Delays;
-use epaxos_core::control::error::ControlError;
-use epaxos_core::control::stepwise::Stepwise;
+use epaxos_observe::control::delays::Delays;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::control::stepwise::Stepwise;
 use epaxos_protocol::id::MessageId;
 use epaxos_protocol::time::Time;
 

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_core::control::request::ProposalResult;
-use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::in_flight::{Flight, InFlight};
-use epaxos_core::observe::network::HeldBy;
+use epaxos_observe::control::request::ProposalResult;
+use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
+use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::text::count::counted;
+use epaxos_observe::view::in_flight::{Flight, InFlight};
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::id::ReplicaId;
@@ -184,7 +184,7 @@ impl Quiescence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::Step;
+    use epaxos_observe::events::cluster_event::Step;
     use epaxos_protocol::command::{Command, Operation, Outcome};
     use epaxos_protocol::time::Time;
 

@@ -11,9 +11,9 @@ use crate::net::client::Connection;
 use crate::net::liveness::Distance;
 use crate::net::members::{MemberState, MembersError};
 use crate::replica::driver::{ControlOperation, UserOperation};
-use epaxos_core::control::error::ControlError;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::cluster_event::{ClusterConfig, Step};
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Step};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 

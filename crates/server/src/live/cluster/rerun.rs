@@ -3,9 +3,9 @@
 use crate::live::cluster::LiveCluster;
 use crate::replica::driver::UserOperation;
 use crate::replica::options::ClusterOptions;
-use epaxos_core::control::error::ControlError;
-use epaxos_core::observe::cluster_event::{ClusterConfig, Step, StepInput};
-use epaxos_core::observe::replay_step::ExpectedStep;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::events::cluster_event::{ClusterConfig, Step, StepInput};
+use epaxos_observe::events::replay_step::ExpectedStep;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;

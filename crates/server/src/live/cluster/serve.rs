@@ -11,13 +11,13 @@ use tokio::time::{Instant, sleep_until};
 use tracing::warn;
 
 use crate::live::cluster::{LiveCluster, idle_time};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::control::request::Report;
-use epaxos_core::control::serving::Serving;
-use epaxos_core::control::serving::pause_at_breakpoint;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
+use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::control::serving::Serving;
+use epaxos_observe::control::serving::pause_at_breakpoint;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::view::View;
 
 /// A cluster that serves a monitor on a separate thread.
 #[derive(Debug)]

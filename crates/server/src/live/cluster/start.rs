@@ -18,14 +18,14 @@ use crate::net::members::is_dialable;
 use crate::replica::clock::{self, Clock};
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::options::{ClusterOptions, StartError};
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::cluster::Proposer;
-use epaxos_core::control::load::LoadGenerator;
-use epaxos_core::control::proposals::Proposals;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
+use epaxos_observe::control::backlog::Backlog;
+use epaxos_observe::control::cluster::Proposer;
+use epaxos_observe::control::load::LoadGenerator;
+use epaxos_observe::control::proposals::Proposals;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::view::View;
 use epaxos_protocol::epoch::Incarnation;
 
 impl LiveCluster {

@@ -5,10 +5,10 @@ use std::fmt;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::trace::TraceLine;
-use epaxos_core::observe::view::View;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::view::View;
 
 /// The receivers of reports, besides the view.
 #[derive(Default)]

@@ -13,12 +13,12 @@ use crate::replica::driver::UserOperation;
 use crate::replica::sessions::messages::{MonitorReport, MonitorRequest, Welcome};
 use crate::replica::sessions::packing::unpack;
 use crate::security::credentials::Credentials;
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::error::ControlError;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::cluster_event::{ClusterEvent, Step};
-use epaxos_core::observe::encoding::encode;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::control::backlog::Backlog;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::events::cluster_event::{ClusterEvent, Step};
+use epaxos_observe::events::encoding::encode;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// The result of a request: a preview, if the request asked for one.

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
+use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
 use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
 use epaxos_protocol::quorum::ReplicaSet;
@@ -224,7 +224,7 @@ const PATIENCE_MAX: Duration = Duration::from_secs(20);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::{ShownState, Step};
+    use epaxos_observe::events::cluster_event::{ShownState, Step};
     use epaxos_protocol::host::Restartable;
     use epaxos_protocol::id::InstanceId;
     use epaxos_protocol::message::{Message, Waiting};

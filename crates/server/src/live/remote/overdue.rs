@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::in_flight::{Flight, InFlight};
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::view::in_flight::{Flight, InFlight};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -92,8 +92,8 @@ const FLOOD_STEPS: usize = 50;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::{Effect, Step, StepInput};
-    use epaxos_core::observe::network::HeldBy;
+    use epaxos_observe::events::cluster_event::{Effect, Step, StepInput};
+    use epaxos_observe::network::conditions::HeldBy;
     use epaxos_protocol::message::{ChangeMessage, Envelope, Message};
     use epaxos_protocol::time::Time;
 

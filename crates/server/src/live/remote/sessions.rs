@@ -13,8 +13,8 @@ use crate::live::remote::connection::{
 use crate::net::monitor::MonitorHello;
 use crate::replica::sessions::messages;
 use crate::replica::tasks::Tasks;
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::control::backlog::Backlog;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::id::ReplicaId;
 
 /// The sessions, and what they share.

@@ -7,7 +7,7 @@ use crate::net::access::{AUXILIARY, MONITOR};
 use crate::net::bounds::budget::{Account, Charge};
 use crate::net::bounds::{ConnectionHandle, ConnectionState};
 use crate::net::limits::FRAME_MAX;
-use epaxos_core::observe::count::size;
+use epaxos_observe::text::count::size;
 
 /// The kind of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

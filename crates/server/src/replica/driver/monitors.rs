@@ -7,9 +7,9 @@ use tracing::warn;
 
 use crate::replica::driver::Driver;
 use crate::replica::driver::operation::{MonitorAction, UserOperation};
-use epaxos_core::control::error::ControlError;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::time::Time;
 
 /// The monitors in other processes, and what ends with them.

@@ -7,9 +7,9 @@ use tokio::time::Instant;
 use crate::replica::driver::Driver;
 use crate::replica::event_throttle::{EXCERPT_BYTES, WHOLE_BYTES};
 use crate::replica::subscribers::Behind;
-use epaxos_core::control::error::ControlError;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::control::error::ControlError;
+use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::node::{MessageGate, NodeReport};
 use epaxos_protocol::step::{ShownState, StepInput};
 

@@ -1,13 +1,13 @@
 //! The messages between a replica and a monitor in another process. The names of their fields and
-//! variants belong to the [encoding](epaxos_core::observe::encoding).
+//! variants belong to the [encoding](epaxos_observe::events::encoding).
 
 use serde::{Deserialize, Serialize};
 
 use crate::replica::driver::UserOperation;
-use epaxos_core::control::pending_input::PendingInput;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
-use epaxos_core::observe::encoding::FORMAT;
-use epaxos_core::observe::network::NetworkConditions;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step};
+use epaxos_observe::events::encoding::FORMAT;
+use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// Returns the version of these messages. Both ends of a session need the same.
@@ -66,7 +66,7 @@ mod tests {
     use serde_json::{from_str, json, to_value};
 
     use super::*;
-    use epaxos_core::observe::encoding::{decode, encode};
+    use epaxos_observe::events::encoding::{decode, encode};
 
     /// A monitor of another release uses these names.
     #[test]

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::replica::sessions::messages::MonitorReport;
-use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use epaxos_core::observe::encoding::{decode, encode};
+use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
+use epaxos_observe::events::encoding::{decode, encode};
 use epaxos_protocol::command::{Command, Payload};
 use epaxos_protocol::event::{Event, StatusChange};
 use epaxos_protocol::message::{Accept, Commit, Message, PreAccept};
@@ -101,9 +101,9 @@ fn in_message(message: &mut Message) -> Option<&mut Arc<[Command]>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::control::cluster::Cluster;
-    use epaxos_core::observe::cluster_event::ClusterConfig;
     use epaxos_core::sim::cluster::SimulatedCluster;
+    use epaxos_observe::control::cluster::Cluster;
+    use epaxos_observe::events::cluster_event::ClusterConfig;
     use epaxos_protocol::command::Operation;
     use epaxos_protocol::id::ReplicaId;
 

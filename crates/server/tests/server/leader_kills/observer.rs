@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_core::check::Checker;
-use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
-use epaxos_core::observe::view::View;
+use epaxos_analysis::check::Checker;
+use epaxos_observe::control::request::Report;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
+use epaxos_observe::view::View;
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::{InstanceId, ReplicaId};

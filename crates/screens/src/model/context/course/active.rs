@@ -6,9 +6,9 @@ use crate::model::context::LessonProgress;
 use crate::model::context::lesson_step::{Quiz, StepFilm};
 use epaxos_core::lesson::play::Scene;
 use epaxos_core::lesson::{Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::view::View;
 
 /// A lesson in progress.
 #[derive(Clone, Debug)]

@@ -1,0 +1,47 @@
+//! Grading: runs external replicas through scenarios, and judges what they do.
+//!
+//! `grade` needs only that a replica implements `epaxos.v1`, and observes it from outside. The
+//! `proxies` stand between the replicas, so all messages pass through this program, which can hold,
+//! duplicate and drop them. `inferred_events` infers the state of a replica from its messages; its
+//! other state stays invisible. [`external_cluster`] makes a cluster of this, which accepts the same
+//! commands as every other cluster, and checks the `rules` and the `calls` of clients. `processes`
+//! starts and kills the replicas.
+//!
+//! A `scenario` is one of the built-in `suites`, or a `lesson`, of which `outside_view` says what can
+//! be seen. Its result is the `marks`, with for each `finding` the `evidence`
+//! and a `saved_failure`.
+//!
+//! A [`class`] runs every [`submission`] through the same scenarios, and a [`gradebook`] contains the
+//! points. A [`sandbox`] confines each one. `starter` has the files with which a student begins.
+//!
+//! This package serves the program `epaxos-tui`. Its names may change.
+
+#![warn(unreachable_pub)]
+#![allow(missing_docs, reason = "only the program uses the public items")]
+
+mod calls;
+pub mod class;
+mod evidence;
+pub mod external_cluster;
+mod finding;
+pub mod gradebook;
+pub mod inbox;
+mod inferred_events;
+mod lesson;
+pub mod marks;
+mod outside_view;
+mod processes;
+mod proxies;
+mod rights;
+pub mod rules;
+pub mod sandbox;
+pub mod saved_failure;
+pub mod scenario;
+mod setup;
+pub mod starter;
+pub mod submission;
+pub mod suites;
+pub mod supervisor;
+
+pub use crate::processes::{StartCommand, kill_all};
+pub use crate::setup::Setup;

@@ -1,0 +1,4 @@
+//! The counters, rates and latencies of a run.
+
+pub mod counters;
+pub mod series;

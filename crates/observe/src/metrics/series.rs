@@ -1,0 +1,480 @@
+//! The one source of all rates and latencies that the monitor shows, as charts, tables or text.
+//! Its times are on the clock of the user, except for those of the sites.
+
+mod clients;
+mod marks;
+mod tally;
+mod user_clock;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+use std::time::Duration;
+
+use crate::events::cluster_event::{Effect, Step, StepInput};
+use crate::events::log::{Entry, EntryId};
+use crate::metrics::series::clients::{Call, Clients};
+use crate::metrics::series::tally::three_digits;
+use crate::metrics::series::user_clock::UserClock;
+use crate::network::load::LoadSettings;
+use crate::network::slow_motion::SlowMotion;
+use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
+use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::time::Time;
+
+pub use crate::metrics::series::clients::LONG_WAIT;
+pub use crate::metrics::series::marks::Mark;
+pub use crate::metrics::series::tally::{Stage, Tally};
+
+/// The values of the steps so far.
+#[derive(Clone, Debug, Default)]
+pub struct Series {
+    clock: UserClock,
+    /// The number of steps so far.
+    steps: EntryId,
+    /// The recent seconds that have a step, or in which steps were skipped.
+    tallies: BTreeMap<u64, Tally>,
+    total: Tally,
+    /// See [`Self::at_site`].
+    sites: Box<[Tally; REPLICAS_MAX]>,
+    clients: Clients,
+    first_commit: Option<Duration>,
+    /// The number of commands that each replica has proposed in its instances.
+    led: [u64; REPLICAS_MAX],
+    /// The instances that are proposed, and not yet committed.
+    open: BTreeMap<InstanceId, Proposal>,
+    /// The time of the latest pause.
+    paused_at: Option<Time>,
+    /// The recent marks up to the latest step, each with its second.
+    marks: VecDeque<(u64, Mark)>,
+    /// The changes since that step. Only the next step settles their times.
+    changes: Vec<Change>,
+    /// The load at this point of the run. Unlike that of the view, a replay has it too.
+    load: Option<LoadSettings>,
+    /// Whether the replicas run in other processes.
+    is_attached: bool,
+    /// Whether a replica reports no steps at present.
+    is_skipping: bool,
+    /// Whether the messages of another implementation lack the fields that show its instances.
+    pub(crate) lacks_instances: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Proposal {
+    /// Its time on the clock of the cluster.
+    at: Time,
+    /// Its time on the clock of its leader.
+    at_leader: Time,
+    /// The messages of its instance so far.
+    messages: u64,
+}
+
+/// A change of the settings between two steps.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// Its time. A recording does not have it.
+    at: Option<Duration>,
+    marks: Vec<Mark>,
+    /// The speed of the clocks after it.
+    pace: SlowMotion,
+    /// The load after it.
+    load: Option<LoadSettings>,
+    /// Whether the next step is the first one with the clock of its process.
+    has_new_clock: bool,
+    /// The replica that has become unreachable, together with its clients.
+    lost: Option<ReplicaId>,
+}
+
+impl Series {
+    /// For how many seconds the tallies are kept.
+    pub const SECONDS_KEPT: u64 = 120;
+
+    /// Returns how long the cluster has run.
+    pub fn present(&self) -> Duration {
+        self.clock.present()
+    }
+
+    /// Returns the last second of the charts. It stops following the present while the cluster is idle,
+    /// so that the last commands stay in sight.
+    pub fn last_second(&self) -> u64 {
+        let present = self.present().as_secs();
+        if self.is_skipping || self.clients.oldest().is_some() {
+            return present;
+        }
+        let changed = self.changes.last().and_then(|change| change.at).unwrap_or_default();
+        present.min(self.clock.elapsed().max(changed).as_secs().saturating_add(IDLE_MAX))
+    }
+
+    /// Returns when the first command was committed.
+    pub fn first_commit(&self) -> Option<Duration> {
+        self.first_commit
+    }
+
+    /// Returns the tally of a second. `None` if nothing happened in it, or if it is too long ago.
+    pub fn tally(&self, second: u64) -> Option<&Tally> {
+        self.tallies.get(&second)
+    }
+
+    /// Returns the sum of the tallies from a second on.
+    pub fn tally_since(&self, second: u64) -> Tally {
+        let mut sum = Tally::default();
+        self.tallies.range(second..).for_each(|(_, tally)| sum.add(tally));
+        sum
+    }
+
+    /// Returns the tally of the whole run.
+    pub fn total(&self) -> &Tally {
+        &self.total
+    }
+
+    /// Returns the commands that a replica has led in the whole run. To compare with the distances, their
+    /// latencies are on the clocks of the replicas, and rounded to milliseconds.
+    pub fn at_site(&self, leader: ReplicaId) -> &Tally {
+        &self.sites[leader.index()]
+    }
+
+    /// Returns how many commands a replica has led, if that is known.
+    pub fn led_by(&self, id: ReplicaId) -> Option<u64> {
+        (!self.lacks_instances).then(|| self.led[id.index()])
+    }
+
+    /// Returns the number of steps up to the end of a recent second.
+    pub fn steps_until(&self, second: u64) -> u64 {
+        let mut later = self.tallies.range(second.saturating_add(1)..);
+        later.next().map_or(self.steps, |(_, tally)| tally.steps_before)
+    }
+
+    /// Returns the recent marks with their seconds, the oldest first.
+    pub fn marks(&self) -> impl Iterator<Item = (u64, &Mark)> {
+        let unsettled = self.changes.iter().flat_map(|change| {
+            let second = change.at.unwrap_or_else(|| self.clock.elapsed()).as_secs();
+            change.marks.iter().map(move |mark| (second, mark))
+        });
+        self.marks.iter().map(|(second, mark)| (*second, mark)).chain(unsettled)
+    }
+
+    /// Whether the clocks of the replicas have fallen behind that of the user.
+    pub fn was_slowed(&self) -> bool {
+        self.clock.elapsed() > Duration::from_micros(self.clock.now().0)
+    }
+
+    /// Says that the cluster has run for this real time since the last call. An idle cluster has no steps
+    /// that would show it. The speed has no effect, because the events of the run determine it.
+    pub fn wait(&mut self, time: Duration, _slow: SlowMotion) {
+        self.clock.wait(time);
+        self.flag_partial_seconds();
+        self.forget_old_seconds();
+    }
+}
+
+/// The clients of the run. Those of another implementation do not count as waiting.
+impl Series {
+    /// Returns the number of clients that wait for an answer, if that is known.
+    pub fn waiting(&self) -> Option<u64> {
+        let is_known = !self.is_skipping && self.clients.unseen.is_empty();
+        is_known.then_some(self.clients.by_age.len() as u64)
+    }
+
+    /// Returns how long the oldest client had waited at the end of a recent second, or has waited so far in
+    /// the present one. `None` if no client waited.
+    pub fn wait_after(&self, second: u64) -> Option<Duration> {
+        let next = self.tallies.range(second.saturating_add(1)..).next();
+        let arrival = next.map_or(self.clients.oldest(), |(_, tally)| tally.oldest_before)?;
+        let end = Duration::from_secs(second.saturating_add(1)).min(self.present());
+        u64::try_from(end.as_micros().cast_signed() - arrival).ok().map(Duration::from_micros)
+    }
+
+    /// Returns the recent long periods in which clients waited and none got an answer. The last one may still
+    /// go on.
+    pub fn stalls(&self) -> impl DoubleEndedIterator<Item = Range<Duration>> {
+        // Skipped steps may have answers.
+        let open = if self.is_skipping {
+            None
+        } else {
+            self.clients.stall_until(self.present(), &self.clock)
+        };
+        self.clients.stalls.iter().cloned().chain(open)
+    }
+
+    pub fn oldest_call(&self) -> Option<&Call> {
+        if self.is_skipping {
+            return None;
+        }
+        self.clients.by_age.first().map(|(_, call)| call)
+    }
+}
+
+/// The settings of the run.
+impl Series {
+    /// Follows the speed of the clocks, like [`View::pace`](super::view::View::pace). A monitor cannot
+    /// hurry the clocks of other processes.
+    pub(crate) fn set_speed(&mut self, slow: SlowMotion, waits_for_timer: bool) {
+        let is_hurried = waits_for_timer && self.load.is_none() && !self.is_attached;
+        let pace = if is_hurried { SlowMotion::default() } else { slow };
+        match self.changes.last_mut() {
+            Some(change) => change.pace = pace,
+            None => self.clock.set_pace(pace),
+        }
+    }
+
+    pub(crate) fn set_load(&mut self, load: Option<LoadSettings>) {
+        if std::mem::replace(&mut self.load, load) != load {
+            self.change(vec![Mark::of_load(load)]);
+        }
+    }
+
+    pub(crate) fn set_skipping(&mut self, is_skipping: bool) {
+        self.is_skipping = is_skipping;
+        self.flag_partial_seconds();
+    }
+
+    /// Records a change at the present.
+    pub(crate) fn change(&mut self, marks: Vec<Mark>) {
+        if !marks.is_empty() {
+            self.changes.push(Change { marks, ..self.present_change() });
+        }
+    }
+
+    pub(crate) fn set_reachable(&mut self, id: ReplicaId, is_reachable: bool) {
+        let marks = vec![Mark::of_reachability(id, is_reachable)];
+        let lost = (!is_reachable).then_some(id);
+        self.changes.push(Change { marks, lost, ..self.present_change() });
+        self.clients.lose(id, &self.clock);
+    }
+
+    /// Says that the next step takes place at the present, whatever its time. It is the first one of
+    /// another process, whose clock began at its own start.
+    pub fn expect_new_clock(&mut self) {
+        self.changes.push(Change { has_new_clock: true, ..self.present_change() });
+    }
+
+    fn present_change(&self) -> Change {
+        Change {
+            at: self.clock.watched(),
+            marks: Vec::new(),
+            pace: self.changes.last().map_or_else(|| self.clock.pace(), |last| last.pace),
+            load: self.load,
+            has_new_clock: false,
+            lost: None,
+        }
+    }
+
+    /// Returns the changes since the latest step.
+    pub fn changes(&self) -> &[Change] {
+        &self.changes
+    }
+
+    /// Replaces those changes by the ones that the live run had at this position.
+    pub fn restore_changes(&mut self, changes: &[Change]) {
+        if let Some(last) = changes.last() {
+            self.load = last.load;
+            self.changes = changes.to_vec();
+        }
+    }
+
+    /// Passes the time up to a step, with the changes on the way.
+    fn advance(&mut self, step: &Step) {
+        let has_new_clock = self.changes.last().is_some_and(|last| last.has_new_clock);
+        self.is_attached |= has_new_clock;
+        let next = if has_new_clock { None } else { self.clock.time_of(step) };
+        for change in std::mem::take(&mut self.changes) {
+            let time = match change.at {
+                Some(at) => self.clock.time_at(at),
+                // At least the time at the faster speed has passed.
+                None if change.pace.hop() < self.clock.pace().hop() => self.clock.now(),
+                None => next.unwrap_or_default(),
+            };
+            self.clock.advance_to(next.map_or(time, |next| next.min(time)));
+            self.clock.set_pace(change.pace);
+            if change.marks.contains(&Mark::pause()) {
+                self.paused_at = Some(self.clock.now());
+            }
+            change.marks.into_iter().for_each(|mark| self.mark(mark));
+            // A replay has only the change, and not its event.
+            if let Some(lost) = change.lost {
+                self.clients.lose(lost, &self.clock);
+            }
+        }
+        self.clock.follow(step, next);
+    }
+
+    fn mark(&mut self, mark: Mark) {
+        self.marks.push_back((self.clock.elapsed().as_secs(), mark));
+        if self.marks.len() > MARKS_MAX {
+            self.marks.pop_front();
+        }
+    }
+}
+
+/// The steps of the run.
+impl Series {
+    /// Adds a step. `paused_at` is the latest time at which the clock of its replica stood still.
+    pub(crate) fn add(&mut self, entry: &Entry, paused_at: Option<Time>) {
+        let step = &entry.step;
+        self.advance(step);
+        if paused_at == Some(step.now) && !matches!(step.input, StepInput::Lose(_)) {
+            self.paused_at = Some(self.clock.now());
+        }
+        self.flag_partial_seconds();
+        if let Some(mark) = Mark::of_step(step) {
+            self.mark(mark);
+        }
+        // This also begins the tally of a new second, which needs the clients from before the step.
+        self.count(|tally| {
+            for effect in &step.effects {
+                if let Effect::Send(envelope) = effect {
+                    tally.sent[envelope.message.kind().index()] += 1;
+                }
+            }
+        });
+        // Skipped steps may have answers.
+        if self.is_skipping {
+            self.clients.quiet_since = None;
+        }
+        self.add_input(entry);
+        let mut messages = 0;
+        for effect in &step.effects {
+            match effect {
+                Effect::Event(event) => self.add_event(event, step),
+                Effect::Reply(reply) => {
+                    let measured = self.clients.answer(step, reply, &self.clock);
+                    // The times of another implementation are unknown.
+                    let measured = if entry.inferred { None } else { measured };
+                    self.reach(Stage::Answer, step.replica, 1, measured);
+                }
+                Effect::Send(envelope) => match self.open.get_mut(&envelope.message.instance()) {
+                    Some(open) => open.messages += 1,
+                    None => messages += 1,
+                },
+            }
+        }
+        if messages > 0 {
+            self.count(|tally| tally.messages += messages);
+        }
+        self.steps = entry.id + 1;
+    }
+
+    fn add_input(&mut self, Entry { step, inferred, .. }: &Entry) {
+        match &step.input {
+            // A proposal without effects was refused. Another implementation refuses without a step.
+            StepInput::Propose(commands) if !step.effects.is_empty() && !inferred => {
+                for command in commands {
+                    self.clients.arrive(step, command.request.clone(), step.now, &self.clock);
+                }
+            }
+            StepInput::Show(shown) => {
+                // Their commits may have been skipped.
+                let open = std::mem::take(&mut self.open);
+                let messages: u64 = open.values().map(|open| open.messages).sum();
+                self.count(|tally| tally.messages += messages);
+                self.clients.show(step, shown, &self.clock);
+            }
+            StepInput::Crash | StepInput::Panic(_) | StepInput::Wipe(_) | StepInput::Load(_) => {
+                self.fail_clients(step.replica);
+            }
+            _ => {}
+        }
+    }
+
+    fn fail_clients(&mut self, at: ReplicaId) {
+        let failures = self.clients.lose(at, &self.clock);
+        self.count(|tally| tally.failures += failures);
+    }
+
+    /// Adds the first commit of an instance, which belongs to the latest step.
+    pub(crate) fn add_decision(&mut self, entry: &Entry, change: &StatusChange) {
+        let Some(path) = change.path() else { return };
+        let commands = change.payload.commands().len() as u64;
+        let proposal = self.open.remove(&change.instance);
+        self.count(|tally| tally.messages += proposal.map_or(0, |open| open.messages));
+        if commands == 0 {
+            return;
+        }
+        self.first_commit.get_or_insert(self.clock.elapsed());
+        let leader = change.instance.replica;
+        let measured = match proposal {
+            // The times of inferred steps are those of the network that relays their messages.
+            _ if entry.inferred => None,
+            Some(open) if entry.step.replica == leader => {
+                Some(entry.step.now.since(open.at_leader))
+            }
+            Some(open) => Some(self.clock.now().since(open.at)),
+            None => None,
+        };
+        self.reach(Stage::Commit(Some(path)), leader, commands, measured);
+    }
+
+    fn add_event(&mut self, event: &Event, step: &Step) {
+        match event {
+            Event::Proposed { instance, commands, .. } => {
+                self.led[step.replica.index()] += commands.len() as u64;
+                self.open.insert(
+                    *instance,
+                    Proposal { at: self.clock.now(), at_leader: step.now, messages: 0 },
+                );
+            }
+            Event::Executed { results, .. } => {
+                for measured in results.iter().filter_map(|result| result.latency) {
+                    self.reach(Stage::Execution, step.replica, 1, Some(measured));
+                }
+            }
+            Event::Lagging { .. } | Event::Change(ChangeEvent::Removed(_)) => {
+                self.fail_clients(step.replica);
+            }
+            _ => {}
+        }
+    }
+
+    /// Counts commands that reach a stage in the latest step, after this time on the replicas' clocks.
+    fn reach(&mut self, stage: Stage, leader: ReplicaId, count: u64, measured: Option<Duration>) {
+        // A time that includes a pause says nothing.
+        let has_run =
+            |time: &Duration| self.paused_at.is_none_or(|at| self.clock.now().since(at) > *time);
+        let measured = measured.filter(has_run);
+        let latency = measured.map(|time| three_digits(self.clock.convert(time)));
+        self.count(|tally| tally.add_commands(stage, count, latency));
+        let rounded =
+            measured.and_then(|time| ((time.as_micros() + 500) / 1000 * 1000).try_into().ok());
+        self.sites[leader.index()].add_commands(stage, count, rounded);
+    }
+
+    /// Changes the tally of the latest step's second, and that of the whole run.
+    fn count(&mut self, change: impl Fn(&mut Tally)) {
+        change(self.tally_mut(self.clock.elapsed().as_secs()));
+        change(&mut self.total);
+    }
+
+    fn tally_mut(&mut self, second: u64) -> &mut Tally {
+        if self.tallies.last_key_value().is_none_or(|(last, _)| *last < second) {
+            self.forget_old_seconds();
+        }
+        self.tallies
+            .entry(second)
+            .or_insert_with(|| Tally::after(self.steps, self.clients.oldest()))
+    }
+
+    /// While the monitor cannot see every commit, each second since the last known one may lack some.
+    fn flag_partial_seconds(&mut self) {
+        if !self.is_skipping && !self.lacks_instances {
+            return;
+        }
+        let present = self.last_second();
+        let known = self.tallies.last_key_value().map_or(present, |(second, _)| *second);
+        for second in known.clamp(present.saturating_sub(Self::SECONDS_KEPT), present)..=present {
+            self.tally_mut(second).is_partial = true;
+        }
+        self.total.is_partial = true;
+    }
+
+    fn forget_old_seconds(&mut self) {
+        let first = self.last_second().saturating_sub(Self::SECONDS_KEPT);
+        while let Some(old) = self.tallies.first_entry().filter(|entry| *entry.key() < first) {
+            old.remove();
+        }
+    }
+}
+
+/// The most idle seconds at the end of the charts.
+const IDLE_MAX: u64 = 30;
+
+/// Far more marks than an axis has columns.
+const MARKS_MAX: usize = 1_000;
