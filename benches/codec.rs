@@ -7,7 +7,7 @@ use std::hint::black_box;
 use std::time::Duration;
 
 use criterion::{Criterion, Throughput};
-use epaxos_server::net::bytes::{StreamDecoder, StreamEncoder};
+use epaxos_server::net::formats::bytes::{StreamDecoder, StreamEncoder};
 
 #[path = "shared/commands.rs"]
 mod commands;

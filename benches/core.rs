@@ -16,8 +16,8 @@ mod in_memory;
 use std::time::{Duration, Instant};
 
 use criterion::{Criterion, SamplingMode, Throughput};
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
+use epaxos_protocol::terms::id::ReplicaId;
 
 use crate::commands::Commands;
 use crate::in_memory::{InMemoryCluster, Stage};

@@ -36,9 +36,9 @@ use std::hint::black_box;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use epaxos_protocol::execution::Execution;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::keys::{KeyAccesses, Keys};
+use epaxos_protocol::store::execution::Execution;
+use epaxos_protocol::store::keys::{KeyAccesses, Keys};
+use epaxos_protocol::terms::id::ReplicaId;
 use petgraph::algo::tarjan_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 

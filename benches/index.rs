@@ -7,11 +7,11 @@ use std::hint::black_box;
 use std::time::Duration;
 
 use criterion::{Criterion, Throughput};
-use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::index::{ConflictIndex, Interference};
-use epaxos_protocol::keys::Keys;
-use epaxos_protocol::rng::random_number;
+use epaxos_protocol::store::index::{ConflictIndex, Interference};
+use epaxos_protocol::store::keys::Keys;
+use epaxos_protocol::terms::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::util::rng::random_number;
 
 const REPLICAS: usize = 5;
 

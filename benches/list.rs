@@ -4,12 +4,12 @@
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
-use epaxos_protocol::command::{Command, Listing, Operation, Outcome, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Listing, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::net::client::Connection;
-use epaxos_server::net::limits::BATCH_MAX;
+use epaxos_server::net::formats::limits::BATCH_MAX;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

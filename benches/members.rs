@@ -13,10 +13,10 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::client::Connection;
-use epaxos_server::net::limits::BATCH_MAX;
+use epaxos_server::net::formats::limits::BATCH_MAX;
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;

@@ -16,11 +16,11 @@ mod messages;
 
 use std::hint::black_box;
 
-use epaxos_protocol::execution::Execution;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::keys::Keys;
 use epaxos_protocol::replica::Options;
-use epaxos_server::net::bytes::{StreamDecoder, StreamEncoder};
+use epaxos_protocol::store::execution::Execution;
+use epaxos_protocol::store::keys::Keys;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::formats::bytes::{StreamDecoder, StreamEncoder};
 
 use crate::commands::Commands;
 use crate::in_memory::InMemoryCluster;

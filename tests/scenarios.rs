@@ -10,12 +10,12 @@ use std::path::Path;
 
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::remote::AttachOptions;
-use epaxos_server::net::members::{ANSWER_TIMEOUT, describe};
+use epaxos_server::net::client::members::{ANSWER_TIMEOUT, describe};
 
 use crate::support::live::start_live;
 use crate::support::ports::Ports;

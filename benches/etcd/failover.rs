@@ -7,8 +7,8 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::Context;
-use epaxos_protocol::command::{Command as Request, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command as Request, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::client::Connection;
 use futures::future::join_all;
 use rustix::process::{Pid, Signal, kill_process};

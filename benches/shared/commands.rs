@@ -1,8 +1,8 @@
 //! The commands of the benchmarks: small writes of anonymous clients.
 
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::rng::random_number;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::util::rng::random_number;
 
 /// A reproducible sequence of writes of 16 bytes to random keys.
 #[derive(Clone, Debug)]

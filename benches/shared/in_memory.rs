@@ -2,13 +2,13 @@
 
 use std::collections::VecDeque;
 
-use epaxos_protocol::command::Command;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Message;
 use epaxos_protocol::replica::{Input, Options, Output, Replica};
-use epaxos_protocol::retention::Retention;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Message;
+use epaxos_protocol::terms::time::Time;
 
 /// A cluster and its undelivered inputs, in the order in which they were sent.
 #[derive(Clone, Debug)]

@@ -1,9 +1,9 @@
 //! Committed logs of five rows, with simple and with difficult dependencies.
 
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::rng::random_number;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::util::rng::random_number;
 
 /// The number of rows of a log.
 pub const ROWS: usize = 5;

@@ -1,11 +1,11 @@
 //! PreAccepts and Commits as one replica of five sends them to another.
 
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::{Commit, Envelope, Message, PreAccept};
-use epaxos_server::net::convert::MessageCodec;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::{Commit, Envelope, Message, PreAccept};
+use epaxos_server::net::formats::convert::MessageCodec;
 
 use crate::commands::Commands;
 

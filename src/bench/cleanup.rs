@@ -6,8 +6,8 @@ use anyhow::{Context, anyhow, bail};
 use tokio::time::timeout;
 
 use crate::bench::load::Load;
-use epaxos_protocol::command::{Command, Listing, Operation, Outcome, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Listing, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::client::Connection;
 
 /// Deletes all keys with the prefix of the load, at the first replica that can.

@@ -23,11 +23,11 @@ use tokio_util::sync::CancellationToken;
 use crate::bench::due::{Pace, RequestSchedule};
 use crate::bench::sample::Sample;
 use crate::bench::workload::{RandomOperations, Workload};
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::rng::random_number;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::util::rng::random_number;
 use epaxos_server::net::client::{CallError, Connection};
-use epaxos_server::net::echo::EchoConnection;
+use epaxos_server::net::service::echo::EchoConnection;
 use epaxos_server::security::credentials::Credentials;
 
 /// How a client calls a server.

@@ -26,7 +26,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::bench::load::{CallMode, Load, Progress};
 use crate::bench::sample::Sample;
 use epaxos_server::live::embedded::EmbeddedCluster;
-use epaxos_server::net::echo;
+use epaxos_server::net::service::echo;
 use epaxos_server::replica::stats::ReplicaStats;
 
 /// The cluster to measure.

@@ -10,7 +10,7 @@ use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
 use crate::bench::sample::median;
 use crate::bench::{BenchmarkPlan, Measurement, Round};
-use epaxos_protocol::instance::Path;
+use epaxos_protocol::terms::instance::Path;
 use epaxos_server::replica::stats::ReplicaStats;
 
 /// The results of a benchmark. Each figure is the median over all rounds.

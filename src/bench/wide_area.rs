@@ -10,10 +10,10 @@ use crate::bench::load::{Limit, Load};
 use epaxos_core::script::topology::{name_of, to_words};
 use epaxos_core::sim::closed_loop::ClosedLoop;
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::quorum::Quorums;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::quorum::Quorums;
+use epaxos_protocol::terms::time::Time;
 use epaxos_server::replica::stats::{PathLatencies, ReplicaStats};
 use epaxos_server::{ClusterOptions, StartError};
 

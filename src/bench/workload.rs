@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fastrand::Rng;
 
-use epaxos_protocol::command::{Key, Operation, Value};
+use epaxos_protocol::terms::command::{Key, Operation, Value};
 
 /// The kinds of operations and their keys.
 #[derive(Clone, Debug, PartialEq)]

@@ -19,7 +19,7 @@ use crate::cli::output::print;
 use epaxos_files::large;
 use epaxos_files::large::NewFile;
 use epaxos_files::streams;
-use epaxos_server::net::backup_file::{BackupHeader, BackupReader};
+use epaxos_server::net::formats::backup_file::{BackupHeader, BackupReader};
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::replica_folder;
 use epaxos_server::storage::restore;

@@ -31,7 +31,7 @@ use epaxos_files::streams;
 use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;
-use epaxos_server::net::limits::VALUE_MAX;
+use epaxos_server::net::formats::limits::VALUE_MAX;
 use epaxos_server::replica::stats::ReplicaStats;
 
 /// Runs the measurement, shows its progress, and prints a report.

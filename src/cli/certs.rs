@@ -13,7 +13,7 @@ use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::output::print;
 use epaxos_files::output::{Claim, IfExists, create_folder, write_secret};
 use epaxos_files::{FileKind, list_folder, read_bytes, read_text};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::security::authority::{
     CertificateAuthority, KeyAndCertificate, Validity, check_host,
 };

@@ -14,7 +14,7 @@ use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
 use epaxos_analysis::export::history;
 use epaxos_files::{FileKind, diagnosis, open_lines};
-use epaxos_protocol::command::{Operation, Outcome, Value};
+use epaxos_protocol::terms::command::{Operation, Outcome, Value};
 use epaxos_screens::command::ids::Screen;
 
 /// Checks a file, and prints the result. Fails if the file shows a violation, or if that stays

@@ -11,10 +11,10 @@ use epaxos_core::script::topology;
 use epaxos_files::config::Config;
 use epaxos_files::{FileKind, read_text};
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
-use epaxos_protocol::thresholds::Thresholds;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::util::thresholds::Thresholds;
 use epaxos_server::ClusterOptions;
 use epaxos_server::security::credentials::AccessPolicy;
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use epaxos_core::lesson::Lesson;
 use epaxos_grade::inbox::LACKS_STUDENTS;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// An error in the command line or in a file that it names. Exit status 2.
 #[derive(Debug, thiserror::Error)]

@@ -11,12 +11,12 @@ use crate::cli::cluster_options::read_config;
 use crate::cli::output::{print, table};
 use crate::cli::resources;
 use epaxos_files::streams;
-use epaxos_protocol::command::shown;
-use epaxos_protocol::epoch::Incarnation;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::epoch::Incarnation;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_server::client::Survey;
 use epaxos_server::client::members::{Change, Goal, silence, state};
-use epaxos_server::net::members::ANSWER_TIMEOUT;
+use epaxos_server::net::client::members::ANSWER_TIMEOUT;
 
 /// Carries out the change in the arguments, if any, and prints the members.
 pub(crate) fn run(arguments: &MembersArguments) -> anyhow::Result<()> {

@@ -9,7 +9,7 @@ use rustix::io::retry_on_intr;
 
 use epaxos_files::streams;
 use epaxos_files::streams::Blocking;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 use epaxos_screens::cells::text;
 
 /// A failure to write to standard output.

@@ -20,7 +20,7 @@ use epaxos_files::alarm::Alarm;
 use epaxos_files::open_dialogue;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::PlainMonitor;

@@ -21,10 +21,10 @@ use crate::cli::error::{UsageError, conflict};
 use crate::cli::resources;
 use epaxos_files::streams;
 use epaxos_observe::text::count::size;
-use epaxos_protocol::command::{Key, Listing, Operation, Transaction, Value};
+use epaxos_protocol::terms::command::{Key, Listing, Operation, Transaction, Value};
 use epaxos_server::client::members::silence;
 use epaxos_server::client::{Survey, find_members};
-use epaxos_server::net::limits::VALUE_MAX;
+use epaxos_server::net::formats::limits::VALUE_MAX;
 
 /// Sends an operation as often as the arguments say, and prints each answer.
 pub(crate) fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {

@@ -26,7 +26,7 @@ use epaxos_files::streams;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::metrics::counters::Counters;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_server::admission::{MembershipStatus, RejectionReporter};
 use epaxos_server::net::listen::{find_remote, wait_for_name};
 use epaxos_server::replica::event_throttle::Subscriber;

@@ -11,7 +11,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::runtime;
 use tokio::runtime::Runtime;
 
-use epaxos_protocol::id::REPLICAS_MAX;
+use epaxos_protocol::terms::id::REPLICAS_MAX;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::{ClusterOptions, StartError};
 

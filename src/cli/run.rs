@@ -28,7 +28,7 @@ use epaxos_files::streams;
 use epaxos_files::{FileKind, read_text};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::Operation;
+use epaxos_protocol::terms::command::Operation;
 use epaxos_screens::Row;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::remote::AttachOptions;

@@ -8,10 +8,10 @@ use crate::cli::cluster_options::read_config;
 use crate::cli::error::Degraded;
 use crate::cli::output::{print, table, warn_about};
 use crate::cli::resources;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::client::status::ask_members;
-use epaxos_server::net::diagnostics::{Diagnosis, Figures};
-use epaxos_server::net::health::Health;
+use epaxos_server::net::service::diagnostics::{Diagnosis, Figures};
+use epaxos_server::net::service::health::Health;
 
 /// Asks all replicas at once, and prints a line for each. Fails unless all are ready.
 pub(crate) fn run(arguments: &StatusArguments) -> anyhow::Result<()> {

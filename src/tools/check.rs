@@ -14,9 +14,10 @@ use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, Step, StepInput};
 use epaxos_observe::events::log::Log;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::{self, Command};
 use epaxos_protocol::event::Reply;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::time::Time;
 
 /// The result of the check of a trace.
 #[derive(Clone, Debug)]

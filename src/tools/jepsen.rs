@@ -12,8 +12,8 @@ use crate::tools::jepsen::entries::Entry;
 use crate::tools::jepsen::form::{Form, without_title};
 use epaxos_analysis::check::client_history::{ClientCall, ClientHistory};
 use epaxos_analysis::check::linearization::Call;
-use epaxos_protocol::command::{Operation, Outcome, RequestId, Value};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Operation, Outcome, RequestId, Value};
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns whether a file that begins with these bytes is such a history, and not a trace.
 pub fn is_history(start: &[u8]) -> bool {

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the counters of every replica and their sum. The names are stable; `docs/trace.md` lists
 /// them.

@@ -18,11 +18,11 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 pub use crate::tools::order::file::parse;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::execution::Execution;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::keys::Keys;
+use epaxos_protocol::store::execution::Execution;
+use epaxos_protocol::store::keys::Keys;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// A committed instance of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]

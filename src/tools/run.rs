@@ -9,7 +9,7 @@ use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::trace::TraceLine;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 use epaxos_screens::cells::glyphs::line_to_ascii;
 
 /// Prints the trace during the run, one event per line, as text or JSON.

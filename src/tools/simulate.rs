@@ -31,7 +31,7 @@ use epaxos_observe::network::topology::Topology;
 use epaxos_observe::view::View;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
-use epaxos_protocol::thresholds::Threshold;
+use epaxos_protocol::util::thresholds::Threshold;
 
 /// A search through simulated runs.
 #[derive(Clone, Debug)]

@@ -14,7 +14,7 @@ use crate::tui::pacing::FRAME;
 use epaxos_observe::control::backlog::Backlog;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_screens::app::App;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::theme::Theme;

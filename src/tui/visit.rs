@@ -129,8 +129,8 @@ mod tests {
     use epaxos_core::timeline::tree::BranchId;
     use epaxos_observe::events::cluster_event::ClusterEvent;
     use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
-    use epaxos_protocol::id::ReplicaId;
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::terms::id::ReplicaId;
+    use epaxos_protocol::terms::time::Time;
 
     #[test]
     fn the_end_names_the_saved_part_of_a_run_with_skipped_events() {

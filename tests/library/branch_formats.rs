@@ -13,7 +13,7 @@ use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::events::replay_step::ReplayInput;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use proptest::prelude::*;
 
 use crate::size::cases;
@@ -190,8 +190,11 @@ fn a_script_restores_transactions_and_lists() {
 fn a_script_can_contain_any_value() {
     let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
     let mut run_tree = RunTree::new(ClusterConfig::new(3));
-    let odd = epaxos_protocol::command::Operation::Put("x".into(), b"two\nlines\xff"[..].into());
-    cluster.propose(epaxos_protocol::id::ReplicaId(0), vec![odd]).expect("the replica is up");
+    let odd =
+        epaxos_protocol::terms::command::Operation::Put("x".into(), b"two\nlines\xff"[..].into());
+    cluster
+        .propose(epaxos_protocol::terms::id::ReplicaId(0), vec![odd])
+        .expect("the replica is up");
     run_tree.record_steps(BranchId::MAIN, &cluster.view().log);
     check_script(&run_tree, BranchId::MAIN, &cluster);
     let text = recording(&run_tree, BranchId::MAIN).expect("the branch can be written");

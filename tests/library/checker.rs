@@ -9,13 +9,13 @@ use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Command, Operation, Outcome, Payload, RequestId};
 use epaxos_protocol::event::CommandResult;
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase, Proposal};
-use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, Payload, RequestId};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Path, Phase, Proposal};
+use epaxos_protocol::terms::quorum::Quorums;
 
 use crate::size::cases;
 

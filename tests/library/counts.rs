@@ -21,12 +21,12 @@ mod in_memory;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::replica::Options;
-use epaxos_server::net::bytes::StreamEncoder;
-use epaxos_server::net::convert::MessageCodec;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
+use epaxos_server::net::formats::bytes::StreamEncoder;
+use epaxos_server::net::formats::convert::MessageCodec;
 
 use commands::Commands;
 use in_memory::{InMemoryCluster, Stage};

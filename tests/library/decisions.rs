@@ -8,10 +8,10 @@ use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Step};
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::Quorums;
 
 /// Returns the steps of a run with conflicts, truncations, a crash and recoveries.
 fn steps(rules: &'static Rules) -> Vec<Arc<Step>> {

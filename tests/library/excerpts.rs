@@ -11,10 +11,10 @@ use epaxos_observe::events::cluster_event::{
 };
 use epaxos_observe::events::encoding::{decode, encode};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::retention::Retention;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 const R0: ReplicaId = ReplicaId(0);
 const BYTES: u64 = 20_000;

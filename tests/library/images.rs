@@ -13,11 +13,11 @@ use epaxos_observe::events::encoding::{decode, encode};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::image::{ReplicaImage, StageImage};
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::Options;
-use epaxos_server::net::handshake::history::Footprint;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_server::net::peers::handshake::history::Footprint;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 pub fn random_run(seed: u64) -> RunTree {

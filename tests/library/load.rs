@@ -7,9 +7,9 @@ use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, StepInput};
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 use crate::support::scenario::check;
 

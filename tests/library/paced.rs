@@ -14,7 +14,7 @@ use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 use crate::size::scaled;
 

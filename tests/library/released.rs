@@ -17,7 +17,7 @@ use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::text::former_names::{Named, former_wording};
 use epaxos_protocol::rules::Rules;
-use epaxos_protocol::thresholds::Threshold;
+use epaxos_protocol::util::thresholds::Threshold;
 use epaxos_screens::command::keys::names;
 use epaxos_screens::model::context::LessonProgress;
 use epaxos_screens::{Wins, key_bindings};

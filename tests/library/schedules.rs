@@ -8,12 +8,12 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
-use epaxos_protocol::command::{Key, Operation, Payload};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::replica::{Options, ReplyOn, Timeouts};
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Key, Operation, Payload};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 use proptest::prelude::*;
 use proptest::test_runner::FileFailurePersistence;
 

@@ -13,8 +13,8 @@ use epaxos_core::sim::simulation::{check_random_run, random_run, replay};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_protocol::event::Rule;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 use epaxos_tui::tools::check;
 use epaxos_tui::tools::simulate::{Failure, SimulationSearch};
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use epaxos_protocol::command::{Command, Operation, RequestId, Value};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Message;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Input, Options, Output, Replica};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId, Value};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Message;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 const MB: u64 = 1 << 20;
 const VALUE_BYTES: u64 = 64 << 10;

@@ -10,18 +10,18 @@ use epaxos_core::script::topology::named;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Listing, Operation, Transaction};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::Envelope;
 use epaxos_protocol::node::{
     Action, BatchLimits, Grouping, Node, NodeOptions, NodeReport, OpenGate, Request, Requester,
 };
 use epaxos_protocol::replica::{HOLD_AFTER, Options};
 use epaxos_protocol::round_trips::QuorumOrder;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Listing, Operation, Transaction};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::time::Time;
 use epaxos_server::ClusterOptions;
 use fastrand::Rng;
 

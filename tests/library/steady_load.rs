@@ -6,11 +6,11 @@ use std::time::Duration;
 use epaxos_core::script::topology::named;
 use epaxos_core::sim::closed_loop::ClosedLoop;
 use epaxos_core::sim::steady::{WAIT_MAX, check_steady_load};
-use epaxos_protocol::command::{Listing, Operation};
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{HOLD_AFTER, Options};
 use epaxos_protocol::round_trips::QuorumOrder;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Listing, Operation};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 use epaxos_server::ClusterOptions;
 
 use crate::size::sample;

@@ -4,12 +4,12 @@ use std::collections::VecDeque;
 
 use epaxos_core::sim::plan::Plan;
 use epaxos_observe::events::encoding::{encode, try_decode};
-use epaxos_protocol::command::{Command, Payload, RequestId, Sweep, Transaction};
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{DurableStore, StoredState};
 use epaxos_protocol::rules::Rules;
-use epaxos_protocol::stored_writes::{RecentWrite, StoredWrites};
-use epaxos_protocol::thresholds::Thresholds;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Command, Payload, RequestId, Sweep, Transaction};
+use epaxos_protocol::terms::stored_writes::{RecentWrite, StoredWrites};
+use epaxos_protocol::util::thresholds::Thresholds;
 use epaxos_protocol::{
     Action, Envelope, Grouping, Node, NodeOptions, OpenGate, Operation, Options, Outcome,
     ReplicaId, Request, Requester, Restartable, Time,

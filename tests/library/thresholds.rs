@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_core::sim::plan::{DiskModel, Plan};
-use epaxos_protocol::retention::Retention;
-use epaxos_protocol::thresholds::Threshold;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::util::thresholds::Threshold;
 
 use crate::tidy::{code, sources};
 

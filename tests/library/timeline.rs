@@ -10,8 +10,8 @@ use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, StepInput};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use proptest::prelude::*;
 
 use crate::size::cases;

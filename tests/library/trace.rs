@@ -15,16 +15,18 @@ use epaxos_observe::events::cluster_event::{
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::text::schema;
 use epaxos_observe::view::View;
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::{Commit, Envelope, Executed, Message, PreAcceptReply, Truncated};
 use epaxos_protocol::replica::{Input, Options, Output, Replica, StoredState};
-use epaxos_protocol::retention::Retention;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::{
+    Commit, Envelope, Executed, Message, PreAcceptReply, Truncated,
+};
+use epaxos_protocol::terms::time::Time;
 use epaxos_tui::tools::{metrics, order, run};
 use serde_json::{Map, Value, json};
 

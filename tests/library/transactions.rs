@@ -8,9 +8,9 @@ use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation::random_run;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::stored_writes::KEPT_READ_BYTES_MAX;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::stored_writes::KEPT_READ_BYTES_MAX;
 
 use crate::size::{capped, sample};
 

@@ -8,11 +8,13 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_observe::view::edges::{EdgeLimits, dependencies};
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::log_size::LogSize;
 use epaxos_protocol::replica::Replica;
-use epaxos_protocol::retention::{GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES};
+use epaxos_protocol::state::log_size::LogSize;
+use epaxos_protocol::state::retention::{
+    GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES,
+};
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 const MEBIBYTE: u64 = 1 << 20;
 

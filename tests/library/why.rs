@@ -15,8 +15,8 @@ use epaxos_core::sim::simulation;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::retention::Retention;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
 use crate::size::scaled;
 

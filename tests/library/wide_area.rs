@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use epaxos_core::script::topology::{NAMES, named};
 use epaxos_core::sim::closed_loop::ClosedLoop;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::round_trips::QuorumOrder;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::time::Time;
 use epaxos_server::ClusterOptions;
 use epaxos_tui::bench::due::Pace;
 use epaxos_tui::bench::load::{CallMode, Limit, Load};

@@ -7,7 +7,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 
-use epaxos_protocol::command::Operation;
+use epaxos_protocol::terms::command::Operation;
 use epaxos_server::client::NamedClient;
 use tempfile::TempDir;
 use tonic::transport::Endpoint;

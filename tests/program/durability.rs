@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use epaxos_analysis::check::linearization::{Call, OrderVerdict, verdict};
-use epaxos_protocol::command::{Operation, Outcome};
+use epaxos_protocol::terms::command::{Operation, Outcome};
 use tokio::runtime::Runtime;
 use tonic::Code;
 use tonic::transport::{Channel, Endpoint};

@@ -6,8 +6,9 @@ use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use epaxos_protocol::command::{self, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command;
+use epaxos_protocol::terms::command::{Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::client::{CallError, Connection};
 use rustix::process::Signal;
 use serde_json::Value;

@@ -3,7 +3,8 @@
 
 use std::process::{Command, Stdio};
 
-use epaxos_protocol::command::{self, Operation, RequestId};
+use epaxos_protocol::terms::command;
+use epaxos_protocol::terms::command::{Operation, RequestId};
 use epaxos_server::net::client::Connection;
 use futures::future::try_join_all;
 use predicates::str::contains;

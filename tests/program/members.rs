@@ -9,11 +9,11 @@ use std::fs;
 use std::time::Duration;
 
 use assert_cmd::assert::Assert;
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::client::ClusterClient;
 use epaxos_server::live::remote::RemoteCluster;
-use epaxos_server::net::members::{MemberState, describe};
+use epaxos_server::net::client::members::{MemberState, describe};
 use predicates::str::contains;
 use rustix::process::Signal;
 use tokio::runtime::Runtime;

@@ -251,7 +251,7 @@ fn long_a_second_process_for_the_same_replica_is_rejected() {
 fn anonymous_requests_have_new_numbers_after_a_restart() {
     use epaxos_observe::control::request::Report;
     use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
-    use epaxos_protocol::id::ReplicaId;
+    use epaxos_protocol::terms::id::ReplicaId;
     use epaxos_server::ClusterOptions;
     use epaxos_server::replica::standalone::Standalone;
 

@@ -1,6 +1,8 @@
 //! A replica with a full store refuses writes that let it grow, and serves all other requests.
 
-use epaxos_protocol::command::{Command, Listing, Operation, Outcome, RequestId, Transaction};
+use epaxos_protocol::terms::command::{
+    Command, Listing, Operation, Outcome, RequestId, Transaction,
+};
 use epaxos_server::net::client::{CallError, Connection};
 use futures::{StreamExt, stream};
 use tonic::client::Grpc;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use epaxos_observe::text::former_names::Named;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::replica::standalone::stored_members;
 use serde_json::Value;
 use tempfile::TempDir;

@@ -10,8 +10,8 @@ use std::process::{Command, Output, Stdio};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, SystemTime};
 
-use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::handshake::{Hello, LogIncarnation};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::peers::handshake::{Hello, LogIncarnation};
 use epaxos_server::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
 use epaxos_server::security::credentials::Credentials;
 use epaxos_server::security::identity::PeerIdentity;

@@ -4,7 +4,7 @@ use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use proptest::prelude::*;
 
 /// An action on a cluster. Impossible actions have no effect.

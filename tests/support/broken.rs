@@ -9,8 +9,8 @@ use std::path::Path;
 use std::process::{self, Command, Stdio};
 
 use epaxos_files::config::Config;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::replica::standalone::Standalone;
 use epaxos_tui::cli;

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::storage::error::StorageError;
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::record_file::{FIRST_POSITION, RecordFile};

@@ -11,7 +11,7 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::live::remote::AttachOptions;

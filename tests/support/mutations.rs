@@ -14,17 +14,17 @@ mod node;
 
 use std::collections::BTreeSet;
 
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Reason, Rule};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Instance, Path, Phase};
-use epaxos_protocol::message::{Commit, MessageKind};
-use epaxos_protocol::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 use epaxos_protocol::rules::recovery::{RecoveredValue, Recovery};
 use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::rules::{KnownInstances, Rules};
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Instance, Path, Phase};
+use epaxos_protocol::terms::message::{Commit, MessageKind};
+use epaxos_protocol::terms::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 
 pub use self::commands::*;
 pub use self::forgetting::*;

@@ -10,9 +10,9 @@ use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::command::text;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{Replica, ReplyOn};
+use epaxos_protocol::terms::command::text;
+use epaxos_protocol::terms::id::ReplicaId;
 use goldenscript::{Argument, Context};
 
 /// Panics if a replica violates an invariant or the run violates a property.

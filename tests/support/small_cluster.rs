@@ -4,14 +4,14 @@ use std::collections::VecDeque;
 
 use epaxos_core::sim::replicas::Replicas;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::durable::Durable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
-use epaxos_protocol::retention::Retention;
-use epaxos_protocol::stored_writes::StoredWrites;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::stored_writes::StoredWrites;
+use epaxos_protocol::terms::time::Time;
 
 /// Three replicas with a short log, and the messages between them.
 pub struct SmallCluster {

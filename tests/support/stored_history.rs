@@ -2,8 +2,8 @@
 
 use super::faulty_disk::{FaultyDisk, ID, Image};
 use super::small_cluster::{SmallCluster, stored_parts};
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
+use epaxos_protocol::store::kv::Store;
 use epaxos_server::storage::error::StorageError;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use fastrand::Rng;

@@ -10,10 +10,10 @@ use std::marker::PhantomData;
 use serde::Serialize;
 use serde::de::{DeserializeOwned, DeserializeSeed};
 
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::host::step::ShownState;
 use epaxos_protocol::replica::StoredState;
-use epaxos_protocol::step::ShownState;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::message::Envelope;
 
 /// A large type whose encoding is compiled in this package.
 pub trait Encoded: Sized {

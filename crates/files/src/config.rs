@@ -15,7 +15,7 @@ use serde::Deserialize;
 use crate::fields::AnyCase;
 use crate::{FileKind, ReadError};
 use epaxos_observe::text::json_error::name_comment;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// The endpoints of a cluster, in the order of the replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]

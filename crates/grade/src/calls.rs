@@ -7,8 +7,8 @@ use epaxos_analysis::check::Property;
 use epaxos_analysis::check::client_history::{ClientCall, ClientHistory};
 use epaxos_analysis::check::history::describe_violation;
 use epaxos_analysis::check::linearization::{Call, OrderVerdict, first_unexplained, verdict};
-use epaxos_protocol::command::{Command, Key, Operation, Outcome, RequestId};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::{Command, Key, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// All calls, by their main key.
 #[derive(Debug, Default)]
@@ -139,7 +139,7 @@ fn rival_writes<'a>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::command::TransactionResult;
+    use epaxos_protocol::terms::command::TransactionResult;
 
     #[test]
     fn a_transaction_counts_for_all_its_keys() {

@@ -12,9 +12,9 @@ use crate::rules::Scope;
 use crate::saved_failure::Verdict;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
-use epaxos_protocol::command::{Command, Key, Operation, Payload};
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::message::{Commit, Envelope, Message};
+use epaxos_protocol::terms::command::{Command, Key, Operation, Payload};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Commit, Envelope, Message};
 
 /// The evidence of one failure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -299,8 +299,8 @@ const COMMANDS_MAX: usize = 3;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::id::Ballot;
-    use epaxos_protocol::message::AcceptReply;
+    use epaxos_protocol::terms::id::Ballot;
+    use epaxos_protocol::terms::message::AcceptReply;
 
     #[test]
     fn replies_to_two_leaders_are_no_broadcast() {

@@ -47,12 +47,12 @@ use epaxos_observe::network::conditions::{Delivery, Held, NetworkConditions};
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::network::load::LoadSettings;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::host::HostError;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::{Envelope, Message};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, Message};
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 use epaxos_server::net::client::{Connection, VerbatimAnswer};
 use epaxos_server::security::credentials::Credentials;
 

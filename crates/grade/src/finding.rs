@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use epaxos_protocol::command::Key;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// A mistake of the replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,20 +2,20 @@
 //!
 //! Every message reveals the state of its sender: a replica that replies to a PreAccept has
 //! recorded these attributes, and a replica that sends a Commit has decided.
-//! [`epaxos_protocol::message`] documents what each message promises. The checkers compare the inferred
+//! [`epaxos_protocol::terms::message`] documents what each message promises. The checkers compare the inferred
 //! events of all replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Command, Operation, Payload};
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase};
-use epaxos_protocol::message::{Commit, Envelope, Message, PreAccept};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::step::Effect;
+use epaxos_protocol::host::step::Effect;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Command, Operation, Payload};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Path, Phase};
+use epaxos_protocol::terms::message::{Commit, Envelope, Message, PreAccept};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The state of all replicas, inferred from their messages so far.
 #[derive(Debug, Default)]
@@ -295,9 +295,9 @@ impl InferredEvents {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::command::RequestId;
-    use epaxos_protocol::id::MessageId;
-    use epaxos_protocol::message::{Accept, PreAcceptReply, RecoverReply};
+    use epaxos_protocol::terms::command::RequestId;
+    use epaxos_protocol::terms::id::MessageId;
+    use epaxos_protocol::terms::message::{Accept, PreAcceptReply, RecoverReply};
 
     const R: [ReplicaId; 3] = [ReplicaId(0), ReplicaId(1), ReplicaId(2)];
     const ID: InstanceId = InstanceId { replica: R[0], slot: 0 };

@@ -12,9 +12,9 @@ use epaxos_core::lesson::{BUILT_IN, Lesson, LessonError, LessonStep};
 use epaxos_core::script::command::{NetworkChange, ScriptCommand};
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::Reply;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// What `grade` can judge of a lesson.
 #[derive(Clone, Debug, Default)]

@@ -26,8 +26,8 @@ use crate::rights::Rights;
 use crate::supervisor::supervised;
 use epaxos_files::config::Endpoint;
 use epaxos_files::output::temporary_folder;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The command that starts one replica.
 #[derive(Clone, Debug)]

@@ -28,8 +28,8 @@ use crate::proxies::introductions::{Introductions, ProxyHandshake};
 use crate::proxies::outbound::{Outbound, wait_until_serving};
 use epaxos_files::config::Endpoint;
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The proxies of a cluster. They end with their runtime.
 pub(crate) struct Proxies {

@@ -17,10 +17,10 @@ pub(crate) use crate::rules::ledger::{Instance, Ledger};
 use crate::finding::Finding;
 use crate::rules::attributes::Reports;
 use crate::rules::exchange::Exchange;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::Quorums;
 
 /// What `grade` judges in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -20,7 +20,7 @@ use epaxos_files::output::{Claim, IfExists, WriteError};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_observe::text::count::size;
-use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::terms::quorum::Quorums;
 use epaxos_server::replica::{pack_events, unpack_events};
 
 /// A failed run.

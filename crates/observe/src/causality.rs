@@ -1,6 +1,6 @@
 //! The happened-before order of log entries, as vector clocks (Fidge; Mattern, 1988).
 
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 
 /// The number of an entry in the log, from 0.
 pub type EntryId = u64;

@@ -34,12 +34,12 @@ use crate::view::in_flight::InFlight;
 use crate::view::members::width;
 use crate::view::message_index::MessageIndex;
 use crate::view::past_conditions::PastConditions;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Envelope, Message};
-use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Envelope, Message};
+use epaxos_protocol::terms::quorum::Quorums;
 
 pub use crate::view::breakpoint::BreakpointHit;
 pub use crate::view::replica_view::{InstanceView, ReplicaView};
@@ -361,7 +361,7 @@ impl View {
     }
 
     /// Returns whether an instance is a slot that its leader had reserved when its process ended, and
-    /// for which it has no proposal. See [`journal`](epaxos_protocol::journal).
+    /// for which it has no proposal. See [`journal`](epaxos_protocol::state::journal).
     pub fn is_reserved(&self, id: InstanceId) -> bool {
         let leader = self.replicas.get(id.replica.index());
         leader.is_some_and(|leader| leader.reserved.contains(&id.slot))

@@ -11,15 +11,15 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use strum::{Display, EnumCount, IntoStaticStr, VariantArray};
 
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Key, Outcome, Payload, RequestId, SCANS, text};
-use crate::component::Component;
-use crate::epoch::Membership;
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::instance::{Path, Phase};
-use crate::message::MessageKind;
-use crate::quorum::ReplicaSet;
-use crate::snapshot::InstalledState;
+use crate::state::snapshot::InstalledState;
+use crate::store::component::Component;
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{Command, Key, Outcome, Payload, RequestId, SCANS, text};
+use crate::terms::epoch::Membership;
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::instance::{Path, Phase};
+use crate::terms::message::MessageKind;
+use crate::terms::quorum::ReplicaSet;
 
 pub use self::change::ChangeEvent;
 pub use self::reason::Reason;

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use crate::epoch::{ChangeRequest, Incarnation, Membership, Standing};
-use crate::id::ReplicaId;
-use crate::quorum::{CLUSTER_SIZES, Quorums, ReplicaSet};
 use crate::replica::Options;
+use crate::terms::epoch::{ChangeRequest, Incarnation, Membership, Standing};
+use crate::terms::id::ReplicaId;
+use crate::terms::quorum::{CLUSTER_SIZES, Quorums, ReplicaSet};
 
 /// What a running replica says about itself.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,7 +12,7 @@
 //!    the process. A message is a promise: a replica that forgets a vote may contradict it. With
 //!    [`Options::journaled`], `Replica::take_journal_entry` returns the changes of one step or of
 //!    several. The next steps need not wait for the disk, only their outputs. The proposals that
-//!    [`EarlyProposals`](crate::journal::EarlyProposals) permits need not wait either.
+//!    [`EarlyProposals`](crate::state::journal::EarlyProposals) permits need not wait either.
 //! 3. **Observe.** Pass the events of a step to the subscribers before its messages leave. Otherwise
 //!    a subscriber may receive an effect before its cause.
 //! 4. **Send.** Pass each message to its receiver, with this replica as the sender. The network may
@@ -37,6 +37,9 @@
 //! the end of the process, rebuild it from the journal with [`StoredState::apply`], and continue
 //! with [`Restartable::stored`].
 
+pub(crate) mod excerpt;
+pub mod step;
+
 use std::any::Any;
 use std::hash::{BuildHasher, BuildHasherDefault, Hash};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -46,22 +49,22 @@ use rustc_hash::FxHasher;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::command::{Page, RequestId, StateMachine};
-use crate::durable::Durable;
-use crate::epoch::{ChangeRequest, Epoch, Incarnation, Membership, Standing};
 use crate::event::Timer;
 use crate::feasibility::{MemberReport, Refusal};
-use crate::id::ReplicaId;
 use crate::image::ReplicaImage;
-use crate::journal::{JournalEntry, LogProgress};
 use crate::membership::Participant;
-use crate::message::{Envelope, SnapshotContent};
-use crate::quorum::{Quorums, ReplicaSet};
 use crate::replica::{
     CopyOrder, DurableStore, Input, ListOrder, Options, Output, Replica, StoredState,
 };
-use crate::time::Time;
-use crate::validity::InvalidState;
+use crate::state::durable::Durable;
+use crate::state::journal::{JournalEntry, LogProgress};
+use crate::state::validity::InvalidState;
+use crate::terms::command::{Page, RequestId, StateMachine};
+use crate::terms::epoch::{ChangeRequest, Epoch, Incarnation, Membership, Standing};
+use crate::terms::id::ReplicaId;
+use crate::terms::message::{Envelope, SnapshotContent};
+use crate::terms::quorum::{Quorums, ReplicaSet};
+use crate::terms::time::Time;
 
 /// A replica that is up, or the state that remains after its crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -369,7 +372,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns the changes of the durable state since the last call; see
-    /// [`journal`](crate::journal). Call this before a crash, which loses the list.
+    /// [`journal`](crate::state::journal). Call this before a crash, which loses the list.
     pub fn take_journal_entry(&mut self) -> JournalEntry {
         match &mut self.state {
             State::Up(up) => up.replica.take_journal_entry(),

@@ -13,19 +13,19 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Key, Outcome, Value};
-use crate::epoch::Epoch;
 use crate::event::{HeldFor, TimerKind};
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::instance::{Instance, Path};
-use crate::journal::{LogProgress, StoredContents};
-use crate::log_size::LogSize;
-use crate::message::{Commit, RecoverReply, SnapshotContent};
-use crate::quorum::ReplicaSet;
 use crate::rules::recovery::Validation;
-use crate::stored_writes::StoredWrites;
-use crate::time::Time;
+use crate::state::journal::{LogProgress, StoredContents};
+use crate::state::log_size::LogSize;
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{Command, Key, Outcome, Value};
+use crate::terms::epoch::Epoch;
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::instance::{Instance, Path};
+use crate::terms::message::{Commit, RecoverReply, SnapshotContent};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::stored_writes::StoredWrites;
+use crate::terms::time::Time;
 
 /// The state of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

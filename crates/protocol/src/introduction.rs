@@ -159,11 +159,11 @@
 //! outputs. So the live cluster, the simulator and the replay of recorded runs use the same code.
 //!
 //! ```
-//! use epaxos_protocol::command::{Command, Operation, RequestId};
-//! use epaxos_protocol::id::ReplicaId;
+//! use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+//! use epaxos_protocol::terms::id::ReplicaId;
 //! use epaxos_protocol::replica::{Input, Options, Output, Replica};
-//! use epaxos_protocol::time::Time;
-//! use epaxos_protocol::kv::Store;
+//! use epaxos_protocol::terms::time::Time;
+//! use epaxos_protocol::store::kv::Store;
 //!
 //! let mut replica = Replica::new(Options::textbook(ReplicaId(0), 5), Store::default());
 //! let request = RequestId::named("alice", 1);
@@ -215,7 +215,10 @@
 //! * **No leases**, and no reads that bypass the log.
 
 #[cfg(doc)]
-use crate::{
-    attributes, command, durable, event, execution, index, instance, journal, quorum, replica,
-    retention, snapshot, stored_writes,
-};
+use crate::state::{durable, journal, retention, snapshot};
+#[cfg(doc)]
+use crate::store::{execution, index};
+#[cfg(doc)]
+use crate::terms::{attributes, command, instance, quorum, stored_writes};
+#[cfg(doc)]
+use crate::{event, replica};

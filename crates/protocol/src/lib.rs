@@ -61,67 +61,37 @@
 
 // The `introduction` explains the protocol. The other modules follow in reading order.
 pub mod introduction;
+pub mod terms;
 
-// The terms: a `command` is decided in an `instance` with an `id` and `attributes`, by a `quorum`.
-pub mod attributes;
-pub mod command;
-pub mod id;
-pub mod instance;
-pub mod quorum;
-
-// The protocol: a `replica` handles each `message` by its `rules`, finds conflicts in an `index`, and has a `durable`
-// part.
-pub mod durable;
-pub mod index;
-pub mod message;
-pub mod replica;
-pub mod rules;
-
-// The order of `execution`, one `component` at a time, and the store, `kv`.
-pub mod component;
-pub mod execution;
-pub mod kv;
-
-// Around a replica: a `host` lets it take a `step` at a `time`, and gets an `event` and a `journal` entry. A `node`
-// decides what a host must.
+// The protocol: a `replica` handles each message by its `rules`, and tells of it in an `event`. Its timeouts follow from
+// `round_trips`. It executes commands in its `store`, and keeps its `state`, of which an `image` is a copy.
 pub mod event;
-pub mod host;
-pub mod journal;
-pub mod node;
-pub mod step;
-pub mod time;
+pub mod image;
+pub mod replica;
+pub mod round_trips;
+pub mod rules;
+pub mod state;
+pub mod store;
 
-// Changes of the `membership`: each begins an `epoch`, after a check of its `feasibility`.
-pub mod epoch;
+// Changes of the `membership`, after a check of their `feasibility`.
 pub mod feasibility;
 pub mod membership;
 
-// Limits: the `retention` of old instances, other `thresholds`, and timeouts from `round_trips`.
-pub mod retention;
-pub mod round_trips;
-pub mod thresholds;
+// Around a replica: a `host` lets it take steps, and a `node` decides what a host must.
+pub mod host;
+pub mod node;
 
-// Copies of the state: a `snapshot` with its `stored_writes`, an `image`, an `excerpt`, and their `validity`.
-mod excerpt;
-pub mod image;
-pub mod snapshot;
-pub mod stored_writes;
-pub mod validity;
+pub mod util;
 
-// Data structures and functions: `keys`, `space`, `log_size`, `fnv`, `rng`.
-pub mod fnv;
-pub mod keys;
-pub mod log_size;
-pub mod rng;
-pub mod space;
-
-pub use self::command::{Command, Key, Listing, Operation, Outcome, RequestId, Transaction, Value};
 pub use self::event::Reply;
 pub use self::host::Restartable;
-pub use self::id::ReplicaId;
-pub use self::journal::JournalEntry;
-pub use self::kv::Store;
-pub use self::message::Envelope;
 pub use self::node::{Action, Grouping, Node, NodeOptions, OpenGate, Request, Requester};
 pub use self::replica::{Options, Replica, StoredState};
-pub use self::time::Time;
+pub use self::state::journal::JournalEntry;
+pub use self::store::kv::Store;
+pub use self::terms::command::{
+    Command, Key, Listing, Operation, Outcome, RequestId, Transaction, Value,
+};
+pub use self::terms::id::ReplicaId;
+pub use self::terms::message::Envelope;
+pub use self::terms::time::Time;

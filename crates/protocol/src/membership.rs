@@ -1,4 +1,4 @@
-//! Changes of the members: a layer around the [`Replica`], which knows only one [epoch](crate::epoch).
+//! Changes of the members: a layer around the [`Replica`], which knows only one [epoch](crate::terms::epoch).
 //!
 //! ```text
 //!            Seal              Closed               cut executed
@@ -22,17 +22,17 @@ mod start;
 
 use std::sync::Arc;
 
-use crate::command::StateMachine;
-use crate::epoch::{Epoch, Membership, Standing};
 use crate::event::{ChangeEvent, Event, Reason, Timer};
-use crate::id::ReplicaId;
 use crate::image::ChangeImage;
-use crate::message::{ChangeMessage, Message, MessageKind};
-use crate::quorum::ReplicaSet;
 use crate::replica::{Input, Output, Replica, require};
-use crate::rng::random_number;
 use crate::rules::membership::MembershipRules;
-use crate::time::Time;
+use crate::terms::command::StateMachine;
+use crate::terms::epoch::{Epoch, Membership, Standing};
+use crate::terms::id::ReplicaId;
+use crate::terms::message::{ChangeMessage, Message, MessageKind};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::rng::random_number;
 
 /// A replica across its epochs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

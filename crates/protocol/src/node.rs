@@ -35,18 +35,18 @@ mod withheld;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::attributes::Dependencies;
-use crate::command::{Command, Key, Payload, Sweep};
-use crate::epoch::{ChangeRequest, Incarnation};
+use crate::host::step::{Effect, StepInput, Stepper};
 use crate::host::{HostError, Restartable};
-use crate::id::ReplicaId;
-use crate::journal::JournalEntry;
-use crate::kv::Store;
-use crate::message::Envelope;
-use crate::quorum::ReplicaSet;
 use crate::replica::{Replica, StoredState};
-use crate::step::{Effect, StepInput, Stepper};
-use crate::time::Time;
+use crate::state::journal::JournalEntry;
+use crate::store::kv::Store;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::{Command, Key, Payload, Sweep};
+use crate::terms::epoch::{ChangeRequest, Incarnation};
+use crate::terms::id::ReplicaId;
+use crate::terms::message::Envelope;
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
 
 pub use self::action::{Action, NodeReport};
 pub use self::batcher::{BatchLimits, Grouping};

@@ -80,23 +80,23 @@ pub use self::pinned_list::ListOrder;
 pub use self::requests::{REMEMBERED_WRITES, record_growth_max};
 pub use self::stored_state::{JournalError, StoredState};
 
-use crate::command::{Command, StateMachine};
-use crate::durable::Durable;
 use crate::event::{Cause, Event, Reason, Reply, StatusChange};
-use crate::execution::Execution;
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::Instance;
-use crate::message::Message;
-use crate::quorum::ReplicaSet;
 use crate::replica::copy::OpenOrders;
 use crate::replica::state::{
     Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
 };
 use crate::replica::unstored::Unstored;
 use crate::rules::Rules;
-use crate::thresholds::Thresholds;
-use crate::time::Time;
-use crate::validity::ClusterRange;
+use crate::state::durable::Durable;
+use crate::state::validity::ClusterRange;
+use crate::store::execution::Execution;
+use crate::terms::command::{Command, StateMachine};
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::Instance;
+use crate::terms::message::Message;
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::thresholds::Thresholds;
 
 /// An input of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

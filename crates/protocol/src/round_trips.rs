@@ -9,9 +9,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use strum::{Display, EnumString};
 
-use crate::id::ReplicaId;
 use crate::image::DistanceImage;
-use crate::time::Time;
+use crate::terms::id::ReplicaId;
+use crate::terms::time::Time;
 
 /// The order in which a thrifty leader chooses the members of a quorum.
 #[derive(Display, EnumString)]

@@ -22,19 +22,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Outcome, Payload, TransactionResult};
-use crate::durable::Durable;
 use crate::event::Reason;
-use crate::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
-use crate::index::ConflictIndex;
-use crate::instance::{Instance, Phase, Proposal};
-use crate::keys::KeyAccess;
-use crate::message::{Commit, Conflict, MessageKind, RecoverReply, SnapshotContent};
-use crate::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 use crate::rules::membership::MembershipRules;
 use crate::rules::node::NodeRules;
 use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
+use crate::state::durable::Durable;
+use crate::store::index::ConflictIndex;
+use crate::store::keys::KeyAccess;
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{Outcome, Payload, TransactionResult};
+use crate::terms::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
+use crate::terms::instance::{Instance, Phase, Proposal};
+use crate::terms::message::{Commit, Conflict, MessageKind, RecoverReply, SnapshotContent};
+use crate::terms::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 
 /// A set of rules. Comparison, hashing and debug output use only its name.
 #[derive(Clone, Copy)]

@@ -52,7 +52,8 @@ pub mod world;
 pub mod live;
 
 pub use self::client::{ClientError, ClusterClient, NamedClient};
-pub use self::net::{bounds::Limits, listen::ListenAddress};
+pub use self::net::listen::ListenAddress;
+pub use self::net::service::bounds::Limits;
 pub use self::replica::options::{ClusterOptions, StartError};
 pub use self::replica::standalone::Standalone;
 pub use self::security::credentials::{AccessPolicy, Credentials, CredentialsError};

@@ -7,7 +7,7 @@ use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::script::command::{Burst, ScriptCommand};
 use epaxos_core::timeline::link::{Link, LinkedLesson};
 use epaxos_core::timeline::opened_run::OpenedRun;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 use epaxos_screens::Monitor;
 use epaxos_screens::action::Action;
 use epaxos_screens::model::context::Severity;

@@ -10,13 +10,13 @@ use clap::{Args, ValueEnum, ValueHint};
 use crate::cli::arguments::known::KnownValues;
 use crate::cli::arguments::size::Size;
 use epaxos_core::script::topology;
-use epaxos_protocol::command::Key;
-use epaxos_protocol::id::{ParseIdError, ReplicaId};
 use epaxos_protocol::replica::{HOLD_AFTER_MAX, ReplyOn};
-use epaxos_protocol::retention::{
+use epaxos_protocol::round_trips::QuorumOrder;
+use epaxos_protocol::state::retention::{
     FETCH_AFTER, GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES,
 };
-use epaxos_protocol::round_trips::QuorumOrder;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::id::{ParseIdError, ReplicaId};
 
 /// The options of a replica.
 #[derive(Clone, Debug, Args)]

@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::error::UsageError;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::listen::ListenAddress;
 #[cfg(feature = "otlp")]
 use epaxos_server::replica::otlp::OtlpExporter;

@@ -9,7 +9,7 @@ use clap::{Arg, Command, Error};
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_grade::suites::SUITES;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// A parser that behaves like `P` and also lists known values.
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::propose::parse_timeout;
 use crate::cli::arguments::tls::TlsArguments;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The arguments of `members`. Each option may stand before or after the change.
 #[derive(Debug, Args)]

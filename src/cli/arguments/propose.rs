@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 
 use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::tls::TlsArguments;
-use epaxos_protocol::command::RequestId;
+use epaxos_protocol::terms::command::RequestId;
 
 /// The arguments of `propose`. Each option may stand before or after the operation.
 #[derive(Debug, Args)]

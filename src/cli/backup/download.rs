@@ -13,11 +13,11 @@ use crate::cli::backup::progress::Progress;
 use crate::cli::cluster_options::read_config;
 use crate::cli::resources;
 use epaxos_files::streams::Blocking;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::client::find_members;
-use epaxos_server::net::backup::take_backup;
-use epaxos_server::net::backup_file::{BackupHeader, BackupReader};
+use epaxos_server::net::client::backup::take_backup;
 use epaxos_server::net::client::{CallError, in_time};
+use epaxos_server::net::formats::backup_file::{BackupHeader, BackupReader};
 use epaxos_server::security::credentials::Credentials;
 
 /// Where a backup goes.

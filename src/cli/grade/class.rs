@@ -25,7 +25,7 @@ use epaxos_grade::sandbox::{Sandbox, check_support};
 use epaxos_grade::submission::{Submission, Submissions, distinct};
 use epaxos_grade::{StartCommand, kill_all};
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// Runs all submissions through all scenarios, and prints and writes the gradebook.
 pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {

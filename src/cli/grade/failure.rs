@@ -11,8 +11,8 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::log::instance_of;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::shown;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::id::InstanceId;
 use epaxos_screens::FailedTest;
 
 /// Pauses the replicas that have failed a scenario, and shows them.

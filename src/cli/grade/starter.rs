@@ -11,7 +11,7 @@ use clap::ValueEnum;
 use crate::cli::error::UsageError;
 use crate::cli::output::print;
 use epaxos_grade::starter::Language;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// Writes a starter, unless that would replace a file.
 pub(crate) fn write(language: &OsString, folder: &Path) -> anyhow::Result<()> {

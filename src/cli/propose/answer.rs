@@ -8,12 +8,12 @@ use serde_json::{Value as Json, json};
 use crate::cli::error::ComparisonFailed;
 use crate::cli::output::{print, print_bytes};
 use epaxos_observe::text::count::{counted, size};
-use epaxos_protocol::command::shown::quoted;
-use epaxos_protocol::command::{
+use epaxos_protocol::terms::command::shown::quoted;
+use epaxos_protocol::terms::command::{
     ANSWER_BYTES_MAX, Command, Operation, Outcome, Page, Transaction, TransactionResult, Value,
     text,
 };
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::client::CallError;
 
 /// The form of the output.

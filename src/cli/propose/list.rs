@@ -11,9 +11,9 @@ use tokio::time::{Instant, sleep};
 use crate::cli::output::{print, print_bytes};
 use crate::cli::propose::answer::{Form, page_text};
 use crate::cli::propose::session::Session;
-use epaxos_protocol::command::{Listing, Outcome, PAGE_KEYS_MAX};
+use epaxos_protocol::terms::command::{Listing, Outcome, PAGE_KEYS_MAX};
+use epaxos_server::net::client::list_all::list_all;
 use epaxos_server::net::client::{CallError, in_time};
-use epaxos_server::net::list_all::list_all;
 use epaxos_server::security::credentials::Credentials;
 
 /// A list that may have several pages.

@@ -4,8 +4,8 @@ use std::time::SystemTime;
 
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::propose::answer::Answer;
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::client::{ClientError, ClusterClient};
 use epaxos_server::security::credentials::Credentials;
 

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use crate::cli::background_writer::BackgroundWriter;
 use epaxos_observe::events::cluster_event::{Effect, Step};
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::message::Envelope;
 
 /// Prints one line per sent message.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use clojure_reader::edn::{self, Edn};
 use clojure_reader::error::Code;
 use serde_json::Value;
 
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// A value of EDN or JSON.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

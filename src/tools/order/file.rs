@@ -8,9 +8,9 @@ use serde_json::Value;
 use crate::tools::order::Committed;
 use epaxos_files::fields::AnyCase;
 use epaxos_observe::text::json_error::name_comment;
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Command, Key, Operation, Payload, RequestId};
-use epaxos_protocol::id::{InstanceId, ParseIdError, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Command, Key, Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{InstanceId, ParseIdError, REPLICAS_MAX, ReplicaId};
 
 /// An error in a committed log.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -4,9 +4,9 @@ use tracing::{info, warn};
 
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::ReplicaId;
 
 const LOG_TARGET: &str = "epaxos_tui::cluster";
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use epaxos_analysis::export::{Format, export};
 use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::text;
+use epaxos_protocol::terms::command::text;
 use serde_json::Value;
 
 use crate::size::sample;

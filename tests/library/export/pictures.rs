@@ -8,7 +8,7 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 use layout::gv::DotParser;
 use layout::gv::parser::ast;
 use petgraph::algo::tarjan_scc;
@@ -148,7 +148,7 @@ fn key(id: InstanceId) -> (u8, u64) {
 }
 
 fn instance(row: u8, slot: u64) -> InstanceId {
-    InstanceId::new(epaxos_protocol::id::ReplicaId(row), slot)
+    InstanceId::new(epaxos_protocol::terms::id::ReplicaId(row), slot)
 }
 
 /// Returns the size of the largest component.

@@ -9,8 +9,8 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
 
 use crate::support::scenario::Scenario;
 

@@ -2,17 +2,17 @@
 
 use std::fs;
 
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Command, Listing, Operation, Payload, RequestId};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::journal::JournalEntry;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::{Commit, Message, PreAccept, SnapshotContent};
 use epaxos_protocol::replica::{CopyOrder, CopySize, Input, Options};
-use epaxos_protocol::time::Time;
-use epaxos_server::net::backup_file::{BackupError, BackupItem, BackupReader};
+use epaxos_protocol::state::journal::JournalEntry;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Command, Listing, Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::{Commit, Message, PreAccept, SnapshotContent};
+use epaxos_protocol::terms::time::Time;
+use epaxos_server::net::formats::backup_file::{BackupError, BackupItem, BackupReader};
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use epaxos_server::storage::restore::restore;

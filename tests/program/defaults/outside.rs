@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use assert_cmd::Command;
-use epaxos_protocol::command::{self, Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command;
+use epaxos_protocol::terms::command::{Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::{ClusterClient, ClusterOptions, Limits};
 use predicates::str::contains;
 use tokio::net::TcpStream;

@@ -65,7 +65,7 @@ proptest! {
         prop_assert_eq!(recorded.verify(), Ok(()));
         let replayed = recorded.run_tree.at(BranchId::MAIN, u64::MAX).expect("the run has an end");
         prop_assert_eq!(replayed.view().log.len(), cluster.view().log.len());
-        for id in epaxos_protocol::id::ReplicaId::all(3) {
+        for id in epaxos_protocol::terms::id::ReplicaId::all(3) {
             prop_assert_eq!(replayed.host(id), cluster.host(id));
         }
     }
@@ -247,7 +247,7 @@ fn the_simulator_reproduces_a_live_run_with_a_load() {
 #[test]
 fn the_simulator_reproduces_a_live_run_with_a_panic() {
     let options = ClusterOptions {
-        panic_at: Some((epaxos_protocol::id::ReplicaId(2), "boom".into())),
+        panic_at: Some((epaxos_protocol::terms::id::ReplicaId(2), "boom".into())),
         ..ClusterOptions::embedded(3)
     };
     let text = record_live(

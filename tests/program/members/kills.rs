@@ -9,10 +9,10 @@ use std::time::Instant;
 use epaxos_analysis::check::linearization::{OrderVerdict, verdict};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::filter::Filter;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 use epaxos_server::live::remote::{AttachOptions, RemoteCluster};
-use epaxos_server::net::members::MemberState;
+use epaxos_server::net::client::members::MemberState;
 use epaxos_server::replica::driver::UserOperation;
 use tonic::transport::Endpoint;
 

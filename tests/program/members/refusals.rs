@@ -2,10 +2,10 @@
 
 use std::process::Command;
 
-use epaxos_protocol::epoch::ChangeRequest;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
-use epaxos_server::net::members::{MembersError, change};
+use epaxos_protocol::terms::epoch::ChangeRequest;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_server::net::client::members::{MembersError, change};
 use predicates::str::contains;
 
 use super::Changing;

@@ -1,7 +1,7 @@
 //! Mutations of sweeps, transactions and lists.
 
-use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::terms::command::{Operation, Payload};
 
 use super::STANDARD;
 

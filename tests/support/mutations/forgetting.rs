@@ -1,9 +1,9 @@
 //! Mutations of truncation, snapshots and the fence.
 
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::membership::MembershipRules;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::message::SnapshotContent;
 
 use super::STANDARD;
 

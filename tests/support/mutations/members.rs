@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::durable::Durable;
-use epaxos_protocol::epoch::{Epoch, Membership};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Message, MessageKind, SnapshotContent};
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::membership::MembershipRules;
 use epaxos_protocol::rules::node::NodeRules;
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::epoch::{Epoch, Membership};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Message, MessageKind, SnapshotContent};
 
 use super::STANDARD;
 

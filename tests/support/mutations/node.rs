@@ -1,8 +1,8 @@
 //! Mutations of the node around the replica.
 
-use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::node::NodeRules;
+use epaxos_protocol::terms::message::MessageKind;
 
 use super::STANDARD;
 

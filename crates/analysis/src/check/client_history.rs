@@ -7,8 +7,8 @@ use crate::check::compare_and_set::{self, Evidence};
 use crate::check::linearization::{self, Call, OrderVerdict, Unexplained, bisect};
 use crate::check::serialization::{self, Groups, Serialization};
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::{Key, Operation, Outcome, RequestId, Value, text};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Key, Operation, Outcome, RequestId, Value, text};
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The calls of all clients, and the faults in the meantime. Times count events.
 #[derive(Clone, Debug, Default)]

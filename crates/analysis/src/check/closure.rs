@@ -7,9 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Key;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The instances that access one key and that one replica has decided but not executed.
 #[derive(Clone, Debug, Default)]

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use crate::check::linearization::{Call, OrderVerdict, by_answer};
-use epaxos_protocol::command::{Outcome, Value};
+use epaxos_protocol::terms::command::{Outcome, Value};
 
 /// A verdict with its evidence. Calls are indices.
 #[derive(Debug)]

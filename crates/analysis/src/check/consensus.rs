@@ -4,12 +4,12 @@
 use crate::check::fact::{Fact, Record};
 use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase, Proposal};
-use epaxos_protocol::quorum::{Quorums, ReplicaSet};
-use epaxos_protocol::space::Rows;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Path, Phase, Proposal};
+use epaxos_protocol::terms::quorum::{Quorums, ReplicaSet};
+use epaxos_protocol::terms::space::Rows;
 
 /// The value of an instance: the subject of the agreement.
 pub(super) type Tuple = (Payload, Attributes);

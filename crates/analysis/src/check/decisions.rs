@@ -11,8 +11,8 @@ use crate::check::visibility::Visibility;
 use epaxos_observe::events::cluster_event::{Step, StepInput};
 use epaxos_observe::view::members::replaced_membership;
 use epaxos_protocol::event::ChangeEvent;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::{Quorums, ReplicaSet};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::{Quorums, ReplicaSet};
 
 /// Checks the properties in [`DecisionChecker::PROPERTIES`]: for replicas of another implementation,
 /// or after a gap in the steps of a run.

@@ -9,13 +9,13 @@ use crate::check::fact::Fact;
 use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
 use crate::check::visibility::Visibility;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::epoch::{Epoch, Incarnation, member_name};
 use epaxos_protocol::event::ChangeEvent;
-use epaxos_protocol::id::{Ballot, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::{Quorums, ReplicaSet};
-use epaxos_protocol::validity::ClusterRange;
+use epaxos_protocol::state::validity::ClusterRange;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::epoch::{Epoch, Incarnation, member_name};
+use epaxos_protocol::terms::id::{Ballot, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::{Quorums, ReplicaSet};
 
 /// The epochs of a run, and the place of each replica.
 #[derive(Clone, Debug)]

@@ -11,16 +11,16 @@ use crate::check::fact::Fact;
 use crate::check::local::{Local, ordering_keys};
 use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
-use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::event::CommandResult;
-use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::keys::KeyMap;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::space::Rows;
-use epaxos_protocol::thresholds::Threshold;
+use epaxos_protocol::store::keys::KeyMap;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
+use epaxos_protocol::terms::epoch::Epoch;
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::space::Rows;
+use epaxos_protocol::util::thresholds::Threshold;
 
 /// The executions of all replicas.
 #[derive(Clone, Debug)]

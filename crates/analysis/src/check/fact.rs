@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use epaxos_observe::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Command, Outcome, Payload};
-use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::event::{ChangeEvent, CommandResult, Event, Reply};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase, Proposal};
-use epaxos_protocol::message::Message;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Command, Outcome, Payload};
+use epaxos_protocol::terms::epoch::Incarnation;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Path, Phase, Proposal};
+use epaxos_protocol::terms::message::Message;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// An action or event of one replica, taken from a step or from a line of a trace. A step is one
 /// input to a replica, with its effects.

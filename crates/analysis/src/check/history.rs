@@ -10,8 +10,8 @@ use crate::check::linearization::{self, Call, OrderVerdict, Unexplained};
 use crate::check::property::Property;
 use crate::check::serialization::{self, Groups, Serialization};
 use crate::check::violation::ViolationLog;
-use epaxos_protocol::command::{Command, Key, Outcome, text};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Key, Outcome, text};
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The requests of clients and the replies to them.
 #[derive(Clone, Debug, Default)]

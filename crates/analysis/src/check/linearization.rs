@@ -21,7 +21,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_protocol::command::{Operation, Outcome, Value};
+use epaxos_protocol::terms::command::{Operation, Outcome, Value};
 
 /// An operation of a client. For this search, all calls are puts, gets and deletes of one key.
 #[derive(Clone, Debug)]

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use crate::check::closure::{Prerequisites, Unexecuted};
 use crate::check::consensus::Consensus;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Key, Payload, SCANS};
-use epaxos_protocol::epoch::Epoch;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::keys::KeyMap;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::space::Rows;
+use epaxos_protocol::store::keys::KeyMap;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::{Key, Payload, SCANS};
+use epaxos_protocol::terms::epoch::Epoch;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::space::Rows;
 
 /// The executions of one replica.
 #[derive(Clone, Debug)]

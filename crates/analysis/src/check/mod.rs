@@ -48,10 +48,10 @@ use crate::check::fact::Fact;
 use crate::check::history::History;
 use crate::check::violation::ViolationLog;
 use epaxos_observe::events::cluster_event::{Step, StepInput};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::replica::{Options, ReplyOn};
-use epaxos_protocol::thresholds::Threshold;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::Quorums;
+use epaxos_protocol::util::thresholds::Threshold;
 
 pub use crate::check::decisions::DecisionChecker;
 pub use crate::check::property::Property;

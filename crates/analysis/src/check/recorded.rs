@@ -19,14 +19,14 @@ use crate::check::recorded::messages::Messages;
 use crate::check::recorded::notation::{compares_hidden_value, operations, outcome, request};
 use crate::check::{Checker, Property};
 use epaxos_observe::text::schema::FieldType;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Command, Payload, RequestId};
-use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::event::CommandResult;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums, ReplicaSet};
 use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Command, Payload, RequestId};
+use epaxos_protocol::terms::epoch::Incarnation;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::quorum::{CLUSTER_SIZES, Quorums, ReplicaSet};
 
 pub use crate::check::recorded::error::NotATrace;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::check::{Checker, DecisionChecker, Violation};
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
-use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::terms::id::{MessageId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::Quorums;
 
 /// Checks all properties up to the first gap in the steps of a run, and the decisions after it.
 #[derive(Clone, Debug)]

@@ -12,8 +12,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::check::linearization::{Call, OrderVerdict};
-use epaxos_protocol::command::{Key, Operation, Outcome, StateMachine, Value};
-use epaxos_protocol::kv::Store;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Key, Operation, Outcome, StateMachine, Value};
 
 /// The indices of operations, in groups that can be checked separately.
 #[derive(Debug, Default)]

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::check::property::Property;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// A violation of a property.
 #[derive(Clone, Debug, PartialEq, Eq)]

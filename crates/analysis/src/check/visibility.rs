@@ -6,9 +6,9 @@ use crate::check::consensus::Consensus;
 use crate::check::fact::Record;
 use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
-use epaxos_protocol::command::Key;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::keys::KeyMap;
+use epaxos_protocol::store::keys::KeyMap;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The keys that the decided instances access.
 #[derive(Clone, Debug)]

@@ -3,7 +3,7 @@
 use crate::explain::evidence::Evidence;
 use crate::explain::phrase::line;
 use epaxos_observe::events::log::EntryId;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
 /// The answer to a question that a user asks with `why`, such as "Why did R0.0 take the slow path?"
 /// Its clauses, joined with spaces, form one short paragraph.

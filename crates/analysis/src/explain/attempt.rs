@@ -13,11 +13,11 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::text::count::noun;
-use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::event::{Event, Reason};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::step::Effect;
+use epaxos_protocol::host::step::Effect;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// A stage of an attempt: a request and its replies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use crate::explain::phrase::{named, names, span};
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::text::count::noun;
 use epaxos_protocol::event::{ChangeEvent, Event, TimerKind};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {

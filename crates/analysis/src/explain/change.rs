@@ -8,10 +8,10 @@ use crate::explain::phrase::{have, names, whereabouts};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::epochs::MemberState;
-use epaxos_protocol::epoch::{Epoch, Standing};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::epoch::{Epoch, Standing};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Adds the clauses of the answer, and returns the question. `None` if the replica works as usual.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> Option<String> {

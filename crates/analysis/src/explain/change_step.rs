@@ -4,9 +4,9 @@ use crate::explain::evidence::sent;
 use crate::explain::phrase::names;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
-use epaxos_protocol::epoch::{Epoch, member_list};
 use epaxos_protocol::event::{ChangeEvent, Reason};
-use epaxos_protocol::message::{ChangeMessage, Envelope, MessageKind};
+use epaxos_protocol::terms::epoch::{Epoch, member_list};
+use epaxos_protocol::terms::message::{ChangeMessage, Envelope, MessageKind};
 
 /// Returns what the input of a step means for the change, as a predicate.
 pub(super) fn input(input: &StepInput) -> Option<String> {

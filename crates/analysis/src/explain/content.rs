@@ -4,12 +4,12 @@ use crate::explain::evidence::sent;
 use crate::explain::phrase::names;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::results::brief;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Outcome, Payload};
 use epaxos_protocol::event::{CommandResult, Rule};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Message, RecoverReply, ValidateReply};
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Outcome, Payload};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Message, RecoverReply, ValidateReply};
 
 /// Describes a reply to a PreAccept that differs from the proposal.
 pub(super) fn changed_reply(

@@ -5,9 +5,9 @@ use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::Evidence;
 use crate::explain::phrase::{have, names};
 use epaxos_observe::events::log::Entry;
-use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::event::{Cause, Event, HeldFor};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::epoch::Epoch;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 pub(super) fn inside(builder: &mut AnswerBuilder<'_>, id: InstanceId, next: &Epoch) {
     let (view, number) = (builder.evidence.0, next.number);

@@ -7,10 +7,10 @@ use crate::explain::knowledge::{proposal_or_reply, why_listed};
 use crate::explain::order::route;
 use crate::explain::phrase::{named, names, no_tie, tie};
 use epaxos_observe::view::InstanceView;
-use epaxos_protocol::command::{Operation, Outcome, Payload};
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::{Operation, Outcome, Payload};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId, on: InstanceId) -> String {
@@ -144,7 +144,7 @@ fn explain_other_branch(builder: &mut AnswerBuilder<'_>, id: InstanceId, other: 
 
 /// A reply that introduced a dependency.
 struct IntroducingReply {
-    attributes: epaxos_protocol::attributes::Attributes,
+    attributes: epaxos_protocol::terms::attributes::Attributes,
     /// Whether the leader counted the reply.
     counted: bool,
 }

@@ -8,11 +8,11 @@ use epaxos_observe::network::conditions::Delivery;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::view::in_flight::Flight;
 use epaxos_observe::view::{InstanceView, ReplicaView, View};
-use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::Envelope;
 
 /// A view as a source of evidence about the instances of one epoch. Another epoch may use the same names.
 #[derive(Clone, Copy)]

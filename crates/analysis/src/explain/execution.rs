@@ -8,8 +8,8 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::InstanceView;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {

@@ -5,9 +5,9 @@ use crate::explain::evidence::Evidence;
 use crate::explain::phrase::{names, short};
 use crate::explain::{change, execution};
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::{Payload, SCANS};
 use epaxos_protocol::event::{Event, HeldFor};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::{Payload, SCANS};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Returns what a replica does in an [`Event::HeldBack`], without the subject.
 pub(super) fn action(event: &Event) -> Option<String> {

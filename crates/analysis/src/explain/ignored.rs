@@ -5,9 +5,9 @@ use crate::explain::evidence::{Evidence, sent};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_protocol::event::{Event, Reason};
-use epaxos_protocol::id::{Ballot, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::id::{Ballot, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// Returns why a replica ignored the message that an entry delivered, as the end of a sentence.
 pub(super) fn why_ignored(evidence: Evidence<'_>, entry: &Entry, reason: Reason) -> String {
@@ -144,8 +144,8 @@ fn highest_ballot(evidence: Evidence<'_>, entry: &Entry) -> Option<Ballot> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::id::{InstanceId, MessageId};
-    use epaxos_protocol::message::{FetchSnapshot, Message};
+    use epaxos_protocol::terms::id::{InstanceId, MessageId};
+    use epaxos_protocol::terms::message::{FetchSnapshot, Message};
 
     #[test]
     fn an_ignored_request_for_a_snapshot_is_explained() {

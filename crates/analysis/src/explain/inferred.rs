@@ -13,11 +13,11 @@ use crate::explain::{ballot, order};
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::view::InstanceView;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::{Ballot, InstanceId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// The last clause of every answer about such replicas.
 pub(super) const CAVEAT: &str = "This answer is inferred from messages. The monitor cannot see \

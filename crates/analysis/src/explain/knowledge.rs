@@ -5,11 +5,11 @@ use crate::explain::answer::ClauseLink;
 use crate::explain::evidence::{Evidence, RecordedChange, RecordedFact, sent};
 use crate::explain::phrase::{short, tie};
 use epaxos_observe::events::log::EntryId;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::Message;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::Message;
 
 /// Returns the change with which a replica proposed an instance or replied to its PreAccept.
 pub(super) fn proposal_or_reply(

@@ -8,8 +8,8 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::network::conditions::Delivery;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::id::MessageId;
+use epaxos_protocol::terms::message::Envelope;
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: MessageId) -> String {

@@ -56,8 +56,8 @@ use crate::explain::evidence::Evidence;
 use crate::explain::phrase::names;
 use crate::explain::question::{About, Question};
 use epaxos_observe::view::View;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::id::{Ballot, InstanceId};
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::id::{Ballot, InstanceId};
 
 pub use crate::explain::open::{Obstacle, waits_for};
 pub use crate::explain::sentence::sentence;

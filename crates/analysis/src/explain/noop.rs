@@ -5,9 +5,9 @@ use crate::explain::evidence::RecordedChange;
 use crate::explain::phrase::{by_path, named};
 use crate::explain::rule::explain_rule;
 use crate::explain::{ballot, cut};
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {

@@ -9,8 +9,8 @@ use crate::explain::question::{About, Question};
 use crate::explain::standing::Standing;
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::{ReplicaView, View};
-use epaxos_protocol::command::RequestId;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Returns what the answer to a request waits for, or `None` if no replica leads the request.
 pub fn waits_for(view: &View, request: &RequestId) -> Option<String> {

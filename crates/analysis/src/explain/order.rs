@@ -7,8 +7,8 @@ use crate::explain::evidence::Evidence;
 use crate::explain::phrase::{named, names, no_tie, tie};
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::InstanceView;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(

@@ -3,7 +3,7 @@
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::change;
 use crate::explain::cut::{beyond, inside};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Answers for an instance or an observer outside the latest epoch. Returns whether it is one.
 pub(super) fn explain_outside(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> bool {

@@ -5,9 +5,9 @@ use crate::explain::phrase::{named, names};
 use crate::explain::rule::explain_rule;
 use crate::explain::{ballot, cut, noop, progress, slow_path};
 use epaxos_protocol::event::{Cause, StatusChange};
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {

@@ -6,11 +6,11 @@ use std::time::Duration;
 use crate::explain::evidence::Evidence;
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::interference::{AccessedKeys, Interference};
-use epaxos_protocol::command::shown;
-use epaxos_protocol::command::{Key, Operation, Payload, text};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::command::{Key, Operation, Payload, text};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// Joins names: `R0, R1 and R2`. Replaces the last ones of a long list with their number.
 pub(super) fn names<T: Display>(names: impl IntoIterator<Item = T>) -> String {

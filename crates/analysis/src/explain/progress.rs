@@ -12,9 +12,9 @@ use crate::explain::standing::{Standing, Takeover, helpful_flights};
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::event::{Rule, TimerKind};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// Explains why a replica has not learned that an instance is committed.
 pub(super) fn explain_not_committed(

@@ -5,9 +5,9 @@ use std::fmt;
 use crate::explain::evidence::Evidence;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// A question. Its text form is what a user types after `why`: `R0.0 dep=R4.0 @R1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,7 +8,7 @@ use crate::explain::evidence::Evidence;
 use crate::explain::execution;
 use crate::explain::phrase::named;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> String {

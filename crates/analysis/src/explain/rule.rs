@@ -8,11 +8,11 @@ use crate::explain::knowledge::proposal_or_reply;
 use crate::explain::phrase::{named, names};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::EntryId;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Rule, StatusChange};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Message, RecoverReply};
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Message, RecoverReply};
 
 /// Explains which rule a recovery applied, and on what evidence.
 pub(super) fn explain_rule(

@@ -17,11 +17,11 @@ use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::events::trace::reach;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, Rule, SlowPathReason, StatusChange, Timer, TimerKind};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, Message, MessageKind};
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, Message, MessageKind};
 
 /// Describes an entry of the event log in one sentence. A second one may give the background.
 pub fn sentence(view: &View, entry: &Entry) -> String {

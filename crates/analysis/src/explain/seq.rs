@@ -3,10 +3,10 @@
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::knowledge::{largest, proposal_or_reply};
 use crate::explain::phrase::named;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::Cause;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {

@@ -5,7 +5,7 @@ use crate::explain::evidence::RecordedChange;
 use crate::explain::knowledge::why_differs;
 use crate::explain::phrase::names;
 use epaxos_protocol::event::{Cause, SlowPathReason};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// Explains why an instance was decided on the slow path.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) {

@@ -8,10 +8,10 @@ use crate::explain::held;
 use crate::explain::phrase::{named, names, short, span, tie};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// How many own instances before a split are searched for its cause.
 const SEARCHED_SLOTS: usize = 200;

@@ -7,8 +7,8 @@ use crate::explain::evidence::Evidence;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::event::{Event, Rule};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// The latest attempt to decide an instance.
 #[derive(Clone, Copy)]

@@ -11,12 +11,12 @@ use crate::explain::story::wording::{finding, name, named};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// What has happened to an instance so far.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::execution::Execution;
-use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::keys::Keys;
+use epaxos_protocol::store::execution::Execution;
+use epaxos_protocol::store::keys::Keys;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 
 /// Instances with their state. It is `None` if no replica knows the instance.
 pub(crate) type Nodes<'a> = BTreeMap<InstanceId, Option<&'a InstanceView>>;

@@ -5,8 +5,8 @@ use std::fmt::Write;
 
 use crate::export::graph::DependencyGraph;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 
 /// Exports the graph.
 pub(crate) fn text(view: &View) -> String {

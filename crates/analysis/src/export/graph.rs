@@ -11,11 +11,11 @@ use crate::export::text;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::interference::AccessedKeys;
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Key;
-use epaxos_protocol::epoch::Epoch;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::epoch::Epoch;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// The outgoing edges of each instance.
 pub(crate) type Edges = BTreeMap<InstanceId, BTreeSet<InstanceId>>;
@@ -264,7 +264,7 @@ fn accessed_keys(own: &InstanceView) -> BTreeMap<&Key, bool> {
 /// Returns whether two instances without scans interfere. Equals [`Payload::interferes_with`], but is
 /// fast if both carry many commands.
 ///
-/// [`Payload::interferes_with`]: epaxos_protocol::command::Payload::interferes_with
+/// [`Payload::interferes_with`]: epaxos_protocol::terms::command::Payload::interferes_with
 fn interfere(mine: &BTreeMap<&Key, bool>, theirs: &BTreeMap<&Key, bool>) -> bool {
     let (few, many) = if mine.len() < theirs.len() { (mine, theirs) } else { (theirs, mine) };
     few.iter().any(|(key, write)| many.get(key).is_some_and(|other| *write || *other))

@@ -30,12 +30,12 @@ use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
 use epaxos_observe::events::log::{Entry, EntryId, instance_of};
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::view::{ReplicaView, View};
-use epaxos_protocol::command::shown;
-use epaxos_protocol::command::{Key, text as readable};
 use epaxos_protocol::event::{ChangeEvent, Event};
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
 use epaxos_protocol::rules::removed::RemovedRule;
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::command::{Key, text as readable};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
 
 pub use crate::export::text::escape;
 

@@ -15,8 +15,8 @@ use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::event::{Cause, Event, Reply, StatusChange};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
 
 /// Exports the newest log entries that fit, and the messages in flight.
 pub(crate) fn text(view: &View) -> String {

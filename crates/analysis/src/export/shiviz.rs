@@ -14,7 +14,7 @@ use crate::export::text;
 use epaxos_observe::causality::VectorClock;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 
 /// Exports the entries that the log keeps.
 pub(crate) fn text(view: &View) -> String {

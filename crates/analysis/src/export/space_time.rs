@@ -7,7 +7,7 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::view::View;
 use epaxos_protocol::event::{ChangeEvent, Event};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The part of a run that a diagram shows.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,8 +12,8 @@ use crate::export::graph::{DependencyGraph, Edges};
 use crate::export::text::{are, escape};
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 
 /// Exports the graph as SVG.
 pub(crate) fn text(view: &View) -> String {

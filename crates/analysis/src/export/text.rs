@@ -7,9 +7,9 @@ use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Payload, shown};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::command::{Payload, shown};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
 
 /// Returns a text on one line, shortened to `most` characters.
 pub(crate) fn one_line(text: &str, most: usize) -> String {

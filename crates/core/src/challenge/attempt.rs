@@ -18,7 +18,7 @@ use epaxos_observe::events::replay_step::ReplayStep;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 pub use crate::challenge::moves::PossibleMove;
 

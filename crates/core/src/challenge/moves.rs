@@ -5,9 +5,9 @@ use std::fmt;
 use crate::script::command::ScriptCommand;
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
 
 /// A move that a learner can make now.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,8 +9,8 @@ use crate::lesson::{Lesson, LessonError, LessonStep};
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::timeline::goal::Goal;
 use epaxos_analysis::explain::question::Question;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::removed::RemovedRule;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The most moves of any attempt.
 pub(super) const MOVES_MAX: u64 = 200;

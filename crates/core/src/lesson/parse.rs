@@ -9,8 +9,8 @@ use crate::lesson::side_pane::{self, SidePane};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::script::typed::TypedLine;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums};
 use epaxos_protocol::replica::{HOLD_AFTER_MAX, ReplyOn};
+use epaxos_protocol::terms::quorum::{CLUSTER_SIZES, Quorums};
 
 /// The text that the next line continues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,7 +13,7 @@ use epaxos_observe::network::load::LoadSettings;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
 pub use epaxos_observe::control::burst::Burst;
 pub use epaxos_observe::control::members::MemberChange;

@@ -6,7 +6,7 @@ use crate::script::topology;
 use crate::script::words::delay_word;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::links::{LinkId, PerLink};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the commands that create these conditions in a new cluster. Omits breakpoints, because
 /// they do not affect messages.

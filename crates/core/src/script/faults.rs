@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use crate::script::command::{NetworkChange, Scope};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::links::{Delay, LinkId};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Returns the network conditions after a change, or the reason of its failure.
 pub(super) fn changed(

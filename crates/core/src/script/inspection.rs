@@ -14,9 +14,9 @@ use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::events::log::Log;
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::text;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::text;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 pub(super) fn inspect(cluster: &mut impl Cluster, asked: &Inspection) -> ScriptResult {
     let view = cluster.view();

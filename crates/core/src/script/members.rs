@@ -6,10 +6,10 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::members::{MemberChange, PlannedChange, fresh_incarnation};
 use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::view::View;
-use epaxos_protocol::epoch::{Incarnation, Membership, Standing};
 use epaxos_protocol::host::HostError;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::epoch::{Incarnation, Membership, Standing};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 pub(super) fn wipe(cluster: &mut impl Cluster, replica: ReplicaId) -> ScriptResult {
     if cluster.has_lasting_data() {

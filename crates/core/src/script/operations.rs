@@ -5,7 +5,7 @@ use crate::script::grammar::errors::{invalid_word, with_example};
 use crate::script::words::{At, ProposalWord};
 use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_observe::text::quoting::Word;
-use epaxos_protocol::command::{Listing, Operation};
+use epaxos_protocol::terms::command::{Listing, Operation};
 
 /// Parses the words after the name of the command.
 pub(super) fn parse(name: &str, arguments: &[Word]) -> Result<ScriptCommand, String> {

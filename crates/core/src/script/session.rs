@@ -22,10 +22,11 @@ use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::view::{BreakpointHit, View};
-use epaxos_protocol::command::{self as epaxos, Operation, Outcome, RequestId};
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command as epaxos;
+use epaxos_protocol::terms::command::{Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// The state of a user or script between commands.
 #[derive(Debug, Default)]

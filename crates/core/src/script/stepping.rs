@@ -8,7 +8,7 @@ use epaxos_observe::control::stepwise::deliver_with_faults;
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the messages that `step` delivers, in its order. Rules and delays hold the others. Slow
 /// motion holds none: a user who steps sets the pace.

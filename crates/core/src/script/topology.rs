@@ -17,9 +17,9 @@ use epaxos_observe::network::links::LinkId;
 use epaxos_observe::network::topology::{ClosedForm, Topology};
 use epaxos_observe::text::time::time_word;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// The names of the built-in topologies.
 pub const NAMES: [&str; 4] = ["revisited-5", "sosp-5", "sosp-3", "fantoch-aws-5"];

@@ -17,8 +17,8 @@ use crate::script::words::{At, command_name};
 use epaxos_observe::text::nearest::nearest;
 use epaxos_observe::text::quoting;
 use epaxos_observe::text::quoting::{UNCLOSED, Word};
-use epaxos_protocol::command::shown;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::id::ReplicaId;
 
 pub use crate::script::typed::signs::is_step_number;
 

@@ -8,9 +8,9 @@ use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::events::results::{brief, writes};
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Listing, Outcome, text};
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Listing, Outcome, text};
+use epaxos_protocol::terms::id::ReplicaId;
 
 impl WatchRequest {
     /// Parses the words after `watch`. The prefix `off` needs a replica after it.

@@ -8,7 +8,7 @@ use clap::Args;
 use crate::script::words::At;
 use epaxos_analysis::explain::question::{About, Question};
 use epaxos_observe::events::log::EntryId;
-use epaxos_protocol::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
 
 /// The arguments of `why`. Their doc comments are help texts.
 #[derive(Clone, Debug, PartialEq, Eq, Args)]

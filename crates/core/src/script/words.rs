@@ -11,9 +11,9 @@ use epaxos_observe::network::filter::Filter;
 use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_observe::text::former_names::Named;
 use epaxos_observe::text::time::time_word;
-use epaxos_protocol::command::RequestId;
-use epaxos_protocol::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
+use epaxos_protocol::terms::message::MessageKind;
 
 /// The replica that receives a proposal or answers a question, written `@R3` or `at=R3`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,13 +9,13 @@ use fastrand::Rng;
 use crate::sim::replicas::Replicas;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::command::{Client, Command, Operation, RequestId};
 use epaxos_protocol::event::Reply;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::rng::random_number;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Client, Command, Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
+use epaxos_protocol::util::rng::random_number;
 
 /// A cluster whose clients each send the next command after the answer to the last one. Client `c`
 /// is at the site of replica `c mod N`.

@@ -22,17 +22,17 @@ use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect,
 use epaxos_observe::network::conditions::{HeldBy, NetworkConditions};
 use epaxos_observe::network::load::LoadSettings;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::feasibility::MemberReport;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::rules::removed::RemovedRule;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// A simulated cluster, which a script controls.
 ///

@@ -8,8 +8,8 @@ use strum::{EnumCount, VariantArray};
 use crate::sim::counter::Counter;
 use crate::sim::modes::ModeCounts;
 use crate::sim::pairs::PairCounts;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, ChangeEvent, Event, Rule};
+use epaxos_protocol::terms::command::Payload;
 
 /// The coverage of any number of runs. A [`Counter`] is an index.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use strum::{EnumCount, IntoStaticStr, VariantArray};
 
 use epaxos_protocol::event::Rule;
-use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 
 /// A way in which a replica forgets.
 #[derive(EnumCount, VariantArray, IntoStaticStr)]

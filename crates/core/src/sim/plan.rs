@@ -22,11 +22,11 @@ use crate::sim::plan::limits::{
 };
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::ReplyOn;
-use epaxos_protocol::retention::Retention;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::quorum::{CLUSTER_SIZES, ReplicaSet};
 
 pub(crate) use self::choice::DeliveryOrder;
 pub(crate) use self::rounds::{Frozen, LateRound};

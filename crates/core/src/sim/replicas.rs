@@ -7,12 +7,12 @@ use std::sync::Arc;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Step, StepInput};
 use epaxos_observe::view::members::ABSENT;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::JournalEntry;
-use epaxos_protocol::kv::Store;
+use epaxos_protocol::host::step::Stepper;
 use epaxos_protocol::replica::Options;
-use epaxos_protocol::step::Stepper;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::journal::JournalEntry;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// The replicas of a cluster.
 #[derive(Clone, Debug)]

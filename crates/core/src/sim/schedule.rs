@@ -5,13 +5,13 @@ use std::fmt::{self, Write};
 use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_observe::control::members::MemberChange;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::ReplyOn;
-use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// An external action on the cluster. It has no effect if it is impossible, for example because an
 /// earlier action was removed. `M` selects a message.

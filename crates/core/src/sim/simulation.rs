@@ -44,17 +44,17 @@ use crate::sim::simulation::lists::Changes;
 use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
 use epaxos_analysis::check::Checker;
 use epaxos_observe::control::cluster::{ProposedOperation, Proposer};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Key;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::host::{Restartable, panic_text};
-use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Envelope;
 use epaxos_protocol::node::{Action, Grouping, Request};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// A violation in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]

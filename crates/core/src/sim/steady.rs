@@ -9,10 +9,10 @@ use crate::sim::closed_loop::ClosedLoop;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::links::{Delay, LinkId};
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// Runs a new cluster of replicas with these options under a random load, which depends only on `seed`.
 /// The links have different delays, and one replica may die. Returns a sentence if a command waits longer

@@ -9,7 +9,7 @@ use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::metrics::series::Change;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The identifier of a branch. The tree never reuses it, not even after the branch is deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

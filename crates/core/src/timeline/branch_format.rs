@@ -17,13 +17,13 @@ use epaxos_observe::control::cluster::{Cluster, ProposedOperation, Proposer};
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Client, Command, Outcome};
-use epaxos_protocol::epoch::ChangeRequest;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::retention::Retention;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::removed::RemovedRule;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::terms::command::{Client, Command, Outcome};
+use epaxos_protocol::terms::epoch::ChangeRequest;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// The file format of an exported branch.
 #[derive(EnumCount, VariantArray, IntoStaticStr, EnumString)]

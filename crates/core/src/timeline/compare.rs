@@ -10,10 +10,10 @@ use epaxos_observe::events::cluster_event::Effect;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::command::Outcome;
-use epaxos_protocol::epoch::{Epoch, member_list};
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::command::Outcome;
+use epaxos_protocol::terms::epoch::{Epoch, member_list};
+use epaxos_protocol::terms::id::InstanceId;
 
 /// The differences between two runs.
 #[derive(Clone, Debug, PartialEq, Eq)]

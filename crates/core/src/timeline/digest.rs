@@ -6,8 +6,8 @@ use serde_json::{Serializer, Value};
 use crate::timeline::recording::CommandRecord;
 use epaxos_observe::events::cluster_event::{Step, StepInput};
 use epaxos_observe::events::trace::TracePart;
-use epaxos_protocol::fnv::{OFFSET, fnv};
-use epaxos_protocol::id::REPLICAS_MAX;
+use epaxos_protocol::terms::id::REPLICAS_MAX;
+use epaxos_protocol::util::fnv::{OFFSET, fnv};
 
 /// The digests of a run. The digest of a replica covers all its inputs and effects, in order. Two
 /// runs with equal digests after every step are the same run, except for hash collisions.
@@ -60,10 +60,10 @@ impl Digests {
 mod tests {
     use super::*;
     use epaxos_observe::events::cluster_event::Effect;
-    use epaxos_protocol::command::{Command, Operation, RequestId};
     use epaxos_protocol::event::{Event, Timer, TimerKind};
-    use epaxos_protocol::id::{InstanceId, ReplicaId};
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::terms::command::{Command, Operation, RequestId};
+    use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+    use epaxos_protocol::terms::time::Time;
 
     /// `docs/recording.md` defines this text. Stored recordings depend on it.
     #[test]

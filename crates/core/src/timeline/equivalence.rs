@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use epaxos_observe::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::command::{Command, Payload, RequestId};
 use epaxos_protocol::event::Event;
-use epaxos_protocol::message::Message;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Command, Payload, RequestId};
+use epaxos_protocol::terms::message::Message;
+use epaxos_protocol::terms::time::Time;
 
 /// Whether the same replica received the same input in both steps, with the same effects.
 pub(crate) fn are_equivalent(one: &Step, other: &Step) -> bool {

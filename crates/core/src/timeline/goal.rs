@@ -11,10 +11,10 @@ use epaxos_observe::network::query;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::text::quoting;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Event, StatusChange};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// A goal, which a run reaches at the first entry that meets all its conditions.
 #[derive(Clone, Debug, PartialEq, Eq)]

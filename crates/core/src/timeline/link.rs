@@ -9,8 +9,8 @@ use crate::timeline::link::fragment::{BRACKETS, Fragment};
 use crate::timeline::packed::Allowance;
 use crate::timeline::packed_run::{self, Refusal, RunLimits};
 use crate::timeline::tree::{Branch, BranchId, RunTree};
-use epaxos_protocol::command::shown;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// What a link opens.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,12 +11,12 @@ use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 use epaxos_encoding::{Encoded, decode_with};
 use epaxos_observe::events::cluster_event::ShownState;
 use epaxos_observe::events::encoding::FORMAT;
-use epaxos_protocol::durable::Durable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::StoredState;
-use epaxos_protocol::validity::{COUNT_MAX, ClusterRange};
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::state::validity::{COUNT_MAX, ClusterRange};
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
 
 pub(super) use self::allowance::Allowance;
 

@@ -16,11 +16,11 @@ use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::text::former_names::Named;
 use epaxos_observe::text::json_error::name_comment;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::epoch::Incarnation;
-use epaxos_protocol::id::{MessageId, ParseIdError, REPLICAS_MAX};
-use epaxos_protocol::time::Time;
-use epaxos_protocol::validity::are_members;
+use epaxos_protocol::state::validity::are_members;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::epoch::Incarnation;
+use epaxos_protocol::terms::id::{MessageId, ParseIdError, REPLICAS_MAX};
+use epaxos_protocol::terms::time::Time;
 
 /// A run that was read from a recording.
 #[derive(Clone, Debug)]

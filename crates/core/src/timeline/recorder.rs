@@ -11,8 +11,8 @@ use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_observe::events::log::{Entry, Log};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::command::shown;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Turns the steps of one run, from its first step on, into the lines of a recording.
 #[derive(Clone, Debug)]

@@ -10,15 +10,15 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::command::{Client, Command, Key, Operation, RequestId};
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
-use epaxos_protocol::id::{ParseIdError, ReplicaId};
 use epaxos_protocol::replica::{HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
-use epaxos_protocol::retention::{FETCH_AFTER, Retention};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::removed::RemovedRule;
-use epaxos_protocol::thresholds::Thresholds;
+use epaxos_protocol::state::retention::{FETCH_AFTER, Retention};
+use epaxos_protocol::terms::command::{Client, Command, Key, Operation, RequestId};
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation};
+use epaxos_protocol::terms::id::{ParseIdError, ReplicaId};
+use epaxos_protocol::util::thresholds::Thresholds;
 
 /// The version of the format. The reader rejects all others.
 pub(crate) const VERSION: u64 = 1;
@@ -249,7 +249,7 @@ impl Header {
 
     /// Returns the cluster configuration, or the reason why it is not valid.
     pub(super) fn config(&self) -> Result<ClusterConfig, String> {
-        use epaxos_protocol::quorum::CLUSTER_SIZES;
+        use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
         use std::time::Duration;
         if !CLUSTER_SIZES.contains(&self.replicas) {
             return Err(format!("a cluster has 3, 5, 7 or 9 replicas, not {}", self.replicas));

@@ -33,11 +33,11 @@ use epaxos_observe::events::replay_step::ReplayStep;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::InFlight;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::time::Time;
 
 /// An unfinished search. Each call of [`advance`](Self::advance) does a part of the work.
 #[derive(Debug)]
@@ -431,7 +431,8 @@ impl SearchState {
 
     fn random_action(&self, mix: &FaultMix, rng: &mut Rng) -> Option<ScheduledAction> {
         let any =
-            |rng: &mut Rng, want: &dyn Fn(&Restartable<epaxos_protocol::kv::Store>) -> bool| {
+            |rng: &mut Rng,
+             want: &dyn Fn(&Restartable<epaxos_protocol::store::kv::Store>) -> bool| {
                 let fitting: Vec<_> =
                     self.replicas.hosts().filter(|host| want(host)).map(Restartable::id).collect();
                 (!fitting.is_empty()).then(|| fitting[rng.usize(..fitting.len())])

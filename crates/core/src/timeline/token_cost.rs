@@ -7,8 +7,8 @@ use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{Effect, Step};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
-use epaxos_protocol::command::{Client, Command, Outcome, Payload};
 use epaxos_protocol::event::Event;
+use epaxos_protocol::terms::command::{Client, Command, Outcome, Payload};
 
 /// Returns whether the trace of a run stays within the limits. Replays it, and formats nothing.
 pub(super) fn is_cheap(run: &RunTree) -> bool {

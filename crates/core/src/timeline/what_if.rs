@@ -16,11 +16,11 @@ use epaxos_observe::control::stepwise::Stepwise;
 use epaxos_observe::control::stepwise::deliver_with_faults;
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::network::conditions::HeldBy;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::Timer;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::time::Time;
 
 /// A change to one step.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -15,18 +15,18 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
 use epaxos_protocol::event::{Event, Rule};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Instance, Path, Phase};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::{Message, MessageKind};
 use epaxos_protocol::replica::{Deviation, Input, Options, Output, Timeouts};
 use epaxos_protocol::rules::Rules;
-use epaxos_protocol::thresholds::Threshold;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Instance, Path, Phase};
+use epaxos_protocol::terms::message::{Message, MessageKind};
+use epaxos_protocol::terms::time::Time;
+use epaxos_protocol::util::thresholds::Threshold;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 use crate::mutations;

@@ -3,7 +3,7 @@
 use epaxos_analysis::check::linearization::{
     Call, OrderVerdict, Unexplained, first_unexplained, verdict,
 };
-use epaxos_protocol::command::{Operation, Outcome};
+use epaxos_protocol::terms::command::{Operation, Outcome};
 use proptest::prelude::*;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};

@@ -8,9 +8,9 @@ use epaxos_observe::control::cluster::requests;
 use epaxos_observe::control::request::ProposalResult;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
-use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId, shown};
 use epaxos_protocol::event::Reply;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Client, Command, Operation, Outcome, RequestId, shown};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::client::{CallError, VerbatimAnswer};
 
 impl ExternalCluster {

@@ -13,8 +13,8 @@ use crate::rules::Scope;
 use epaxos_observe::control::gate::Gate;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 impl ExternalCluster {
     /// Processes the inbox until it has been empty for `quiet`. Attributes the messages of the

@@ -8,7 +8,7 @@ use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::filter::Filter;
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::terms::id::MessageId;
 
 impl ExternalCluster {
     /// Holds every message from now on.

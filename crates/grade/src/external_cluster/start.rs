@@ -23,9 +23,9 @@ use epaxos_observe::control::proposals::Proposals;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::view::View;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 use epaxos_server::net::client::Connection;
-use epaxos_server::net::liveness::Distance;
+use epaxos_server::net::peers::liveness::Distance;
 
 impl ExternalCluster {
     /// Starts the replicas of a cluster, or connects to running ones.

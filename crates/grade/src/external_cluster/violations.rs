@@ -6,9 +6,9 @@ use epaxos_analysis::check::Violation;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::ClusterEvent;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::ReplicaId;
 
 impl ExternalCluster {
     /// Returns the invariants that this run violated.

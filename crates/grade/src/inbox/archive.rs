@@ -20,7 +20,7 @@ use zip::result::ZipError;
 
 use crate::inbox::names::quoted;
 use epaxos_observe::text::count::size;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// Why an archive was not unpacked. The message continues a sentence that begins with its name.
 #[derive(Debug, thiserror::Error)]

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use unicode_normalization::UnicodeNormalization;
 
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// Returns a name with composed accents. Bytes that are not UTF-8 count as Latin-1, so different ones stay apart.
 pub(crate) fn readable(name: &OsStr) -> String {

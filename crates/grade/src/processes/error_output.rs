@@ -12,7 +12,7 @@ use regex::Regex;
 use crate::processes::crash::Crash;
 use crate::processes::excerpt::Excerpt;
 use crate::processes::log::Log;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// The last lines of a stream that a thread reads.
 #[derive(Debug)]

@@ -20,8 +20,8 @@ use crate::proxies::observation::{Observation, Observer};
 use crate::proxies::raw::{DISPATCH, HEALTH_CHECK, RawCodec};
 use crate::proxies::reading::StreamReader;
 use epaxos_observe::network::links::LinkId;
-use epaxos_server::net::handshake::{Admitted, Handshake};
-use epaxos_server::net::limits::MESSAGE_MAX;
+use epaxos_server::net::formats::limits::MESSAGE_MAX;
+use epaxos_server::net::peers::handshake::{Admitted, Handshake};
 
 /// A server that stands for the receiver of one link.
 #[derive(Clone)]

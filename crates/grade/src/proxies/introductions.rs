@@ -13,8 +13,8 @@ use tonic::metadata::{AsciiMetadataValue, MetadataMap};
 use tonic::{Code, Status};
 
 use epaxos_files::config::Endpoint;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::handshake::{
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::peers::handshake::{
     Admitted, AnswerError, Handshake, Hello, LogIncarnation, REJECTION, SUPPORTS, is_absent,
 };
 

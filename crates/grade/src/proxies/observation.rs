@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::proxies::reading::Sent;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// An event on a link.
 #[derive(Debug)]

@@ -13,8 +13,8 @@ use crate::proxies::introductions::ProxyHandshake;
 use crate::proxies::observation::{Observation, Observer};
 use crate::proxies::raw::{DISPATCH, HEALTH_CHECK, RawCodec};
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::command::shown;
-use epaxos_server::net::handshake::Handshake;
+use epaxos_protocol::terms::command::shown;
+use epaxos_server::net::peers::handshake::Handshake;
 
 /// A client that stands for the sender of one link.
 pub(crate) struct Outbound {

@@ -4,16 +4,16 @@ use prost::Message as _;
 use prost::bytes::Bytes;
 
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::{Ballot, InstanceId, MessageId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::{
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, MessageId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::{
     Accept, AcceptReply, Commit, Envelope, Message, MessageKind, PreAccept, PreAcceptReply,
 };
-use epaxos_server::net::bytes::{DecodeError, StreamDecoder, StreamEncoder};
-use epaxos_server::net::convert::{InvalidMessage, MessageCodec};
-use epaxos_server::net::limits::SLOT_LIMIT;
+use epaxos_server::net::formats::bytes::{DecodeError, StreamDecoder, StreamEncoder};
+use epaxos_server::net::formats::convert::{InvalidMessage, MessageCodec};
+use epaxos_server::net::formats::limits::SLOT_LIMIT;
 
 /// What a replica has sent to another one.
 #[derive(Debug)]
@@ -28,7 +28,7 @@ pub(crate) struct Sent {
 
 /// The meaning of a message.
 #[derive(Debug)]
-pub enum Content {
+pub(crate) enum Content {
     /// A valid message.
     Valid(Envelope),
     /// An invalid message.
@@ -211,7 +211,7 @@ struct Slot {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::id::ReplicaId;
+    use epaxos_protocol::terms::id::ReplicaId;
 
     const LINK: LinkId = LinkId { from: ReplicaId(1), to: ReplicaId(2) };
 

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 
 use crate::finding::Finding;
 use crate::rules::ledger::{Instance, Ledger, Value};
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Key, Payload};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, Message};
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Key, Payload};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, Message};
 
 /// For each replica and key, the instances that the replica has shown to know.
 #[derive(Debug, Default)]

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use crate::finding::Finding;
 use crate::rules::quorum::RULE;
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::command::{Command, RequestId};
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::quorum::{Quorums, ReplicaSet};
+use epaxos_protocol::terms::command::{Command, RequestId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::quorum::{Quorums, ReplicaSet};
 
 /// The messages between leaders and their peers. A time is the number of requests so far.
 #[derive(Debug)]

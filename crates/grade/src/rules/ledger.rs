@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use crate::finding::Finding;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Command, Key, Operation, Outcome, Payload, RequestId};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, Message};
-use epaxos_protocol::quorum::{Quorums, ReplicaSet};
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Command, Key, Operation, Outcome, Payload, RequestId};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, Message};
+use epaxos_protocol::terms::quorum::{Quorums, ReplicaSet};
 
 /// The instances and the open requests of a run. A time is the number of events so far.
 #[derive(Debug)]

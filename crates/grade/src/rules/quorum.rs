@@ -5,11 +5,11 @@
 
 use crate::finding::Finding;
 use crate::rules::ledger::{Instance, Ledger};
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::message::{Accept, Commit, Envelope, Message};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Accept, Commit, Envelope, Message};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The name of the rule.
 pub(crate) const RULE: &str = "quorum";

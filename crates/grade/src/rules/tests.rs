@@ -1,9 +1,11 @@
 use super::*;
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Operation, Payload, RequestId};
-use epaxos_protocol::id::{Ballot, InstanceId, MessageId};
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::{Accept, AcceptReply, Commit, Message, PreAccept, PreAcceptReply};
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, MessageId};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::{
+    Accept, AcceptReply, Commit, Message, PreAccept, PreAcceptReply,
+};
 
 const R: [ReplicaId; 7] = [
     ReplicaId(0),

@@ -4,7 +4,7 @@
 use crate::finding::Finding;
 use crate::rules::Instance;
 use crate::suites::trial::{Checked, Test, Trial};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 pub(crate) const TESTS: &[Test] = &[
     Test {

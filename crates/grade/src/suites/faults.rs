@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::suites::random::{Faults, Workload, round};
 use crate::suites::trial::{Checked, Stop, Test, Trial};
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 pub(crate) const TESTS: &[Test] = &[
     Test { claim: "duplicate and reordered messages change nothing", replicas: 5, run: duplicates },

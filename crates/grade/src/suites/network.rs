@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// The network of a test.
 #[derive(Debug, Default)]

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use crate::suites::random::{Workload, rounds};
 use crate::suites::trial::{Checked, Test, Trial};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 
 pub(crate) const TESTS: &[Test] = &[
     Test { claim: MAJORITY, replicas: 5, run: each_replica_leads },

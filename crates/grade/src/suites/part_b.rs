@@ -2,9 +2,9 @@
 
 use crate::suites::random::{Workload, rounds};
 use crate::suites::trial::{Checked, Stop, Test, Trial};
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 
 pub(crate) const TESTS: &[Test] = &[
     Test {

@@ -6,7 +6,7 @@ mod waiting;
 use crate::finding::Finding;
 use crate::suites::random::{Workload, rounds};
 use crate::suites::trial::{Checked, Test, Trial};
-use epaxos_protocol::command::{Operation, Outcome};
+use epaxos_protocol::terms::command::{Operation, Outcome};
 
 pub(crate) const TESTS: &[Test] = &[
     Test { claim: "put, get, delete and batches act on one store", replicas: 5, run: one_store },

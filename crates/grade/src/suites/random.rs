@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 use crate::suites::trial::{Checked, Trial};
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// The requests of a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

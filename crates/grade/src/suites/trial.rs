@@ -19,10 +19,10 @@ use epaxos_analysis::check::Property;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 use epaxos_server::net::reserved_port::ReservedPort;
 
 /// A test of a suite.

@@ -1,20 +1,22 @@
 //! The writes of a burst. They are deterministic, and those to the shared key are evenly spread.
 
 use crate::view::View;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Many writes at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Burst {
     /// The number of writes.
     pub count: u32,
+    /// The number of different keys.
     pub keys: u32,
     /// The percentage of the writes that use one shared key.
     pub conflict: u32,
 }
 
 impl Burst {
+    /// The number of keys, unless the user names one.
     pub const USUAL_KEYS: u32 = 10;
 }
 
@@ -32,6 +34,7 @@ pub struct Writes {
 }
 
 impl Writes {
+    /// Begins a burst. Its keys begin with `prefix`, and its values count from `first_value`.
     pub fn new(burst: Burst, prefix: &str, first_value: u64) -> Self {
         Self {
             burst,

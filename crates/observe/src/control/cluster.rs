@@ -13,12 +13,12 @@ use crate::network::conditions::NetworkConditions;
 use crate::network::load::LoadSettings;
 use crate::view::View;
 use crate::view::in_flight::{Flight, InFlight};
-use epaxos_protocol::command::{Client, Command, Operation, RequestId};
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::feasibility::MemberReport;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Client, Command, Operation, RequestId};
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// A cluster that scripts can control: live on gRPC, simulated, or another implementation under
 /// test.
@@ -228,6 +228,7 @@ impl Proposer {
         operations.into_iter().map(command).collect()
     }
 
+    /// Returns the name of the next request.
     pub fn next_request(&mut self) -> RequestId {
         self.proposals += 1;
         RequestId { client: Client::Named(self.name.clone()), number: self.proposals }

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use crate::network::conditions::{HeldBy, NetworkConditions};
 use crate::view::in_flight::InFlight;
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::MessageId;
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::time::Time;
 
 /// The end of the delay of each delayed message, by the clock of its gate. Every kind of cluster
 /// uses it, so a delay has the same effect everywhere.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::control::pending_input::PendingInput;
 use epaxos_protocol::host::HostError;
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 /// Why a cluster refuses an operation, or could not complete it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

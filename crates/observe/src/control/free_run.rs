@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::control::error::ControlError;
 use crate::control::stepwise::Stepwise;
 use crate::control::stepwise::{deliver_with_faults, next_to_deliver};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 
 /// The longest free run. Without a majority, replicas repeat their messages forever. This
 /// time is enough for all repetitions and for a second attempt of a recovery.

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use crate::control::delays::Delays;
 use crate::network::conditions::{Delivery, Held, HeldBy, NetworkConditions};
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::MessageId;
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::time::Time;
 
 /// The gate of one replica. It is plain data without a clock. The cost per
 /// message stays low with any number of held messages.
@@ -175,8 +175,8 @@ mod tests {
     use super::*;
     use crate::network::filter::Filter;
     use crate::network::links::{Delay, PerLink};
-    use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-    use epaxos_protocol::message::{AcceptReply, Message, MessageKind};
+    use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+    use epaxos_protocol::terms::message::{AcceptReply, Message, MessageKind};
 
     fn envelope(number: u64) -> Envelope {
         let instance = InstanceId::new(ReplicaId(0), 0);

@@ -7,10 +7,10 @@ use std::time::Duration;
 use crate::control::request::Report;
 use crate::network::load::LoadSettings;
 use crate::view::View;
-use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::rng::random_number;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Client, Command, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::time::Time;
+use epaxos_protocol::util::rng::random_number;
 
 /// The client of a cluster that proposes the load. Its commands arrive in a Poisson process, and
 /// follow from the seed of the network conditions.

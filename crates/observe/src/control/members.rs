@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Member, Membership, Standing};
 use epaxos_protocol::feasibility::{MemberReport, Refusal};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::Options;
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation, Member, Membership, Standing};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::{CLUSTER_SIZES, ReplicaSet};
 
 /// How a user changes the members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

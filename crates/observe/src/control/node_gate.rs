@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, VecDeque};
 use crate::control::error::ControlError;
 use crate::control::gate::Gate;
 use crate::network::conditions::{Delivery, Held, HeldBy, NetworkConditions};
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
 use epaxos_protocol::node::{MessageGate, Passage};
 use epaxos_protocol::rules::Rules;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::time::Time;
 
 /// A [`Gate`] with the messages on their way into it and out of it.
 #[derive(Clone, Debug)]

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 /// An input of a replica that a user can trigger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

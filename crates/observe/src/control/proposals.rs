@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use crate::control::request::ProposalResult;
 use crate::control::request::Report;
 use crate::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
-use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The proposals without an answer. Those of a load or of other clients are not among them.
 #[derive(Clone, Debug, Default)]

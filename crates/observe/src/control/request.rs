@@ -2,8 +2,8 @@
 //! it.
 
 use crate::events::cluster_event::ClusterEvent;
-use epaxos_protocol::command::{Command, Outcome, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Outcome, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The lines that a command prints, or the reason of its failure as one sentence.
 pub type ScriptResult = Result<Vec<String>, String>;

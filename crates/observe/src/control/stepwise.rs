@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::control::cluster::Cluster;
 use crate::control::error::ControlError;
 use crate::network::conditions::{Delivery, HeldBy};
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::time::Time;
 
 /// An event that happens at a known time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::network::conditions::{HeldBy, NetworkConditions};
 use crate::network::load::LoadSettings;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::{Options, ReplyOn};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
 
-pub use epaxos_protocol::step::{Effect, ShownState, Step, StepInput};
+pub use epaxos_protocol::host::step::{Effect, ShownState, Step, StepInput};
 
 /// The configuration of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use crate::causality::{Moment, VectorClock};
 use crate::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::command::Command;
 use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
-use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Envelope, Message};
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, REPLICAS_MAX};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Envelope, Message};
 
 pub use crate::causality::EntryId;
 
@@ -313,13 +313,13 @@ pub fn proposed_instance(entry: &Entry) -> Option<InstanceId> {
 mod tests {
     use super::*;
     use crate::causality::CausalOrder;
-    use epaxos_protocol::attributes::Attributes;
-    use epaxos_protocol::command::{Operation, Payload, RequestId};
     use epaxos_protocol::event::Cause;
-    use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-    use epaxos_protocol::instance::Path;
-    use epaxos_protocol::message::{Commit, Waiting};
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::terms::attributes::Attributes;
+    use epaxos_protocol::terms::command::{Operation, Payload, RequestId};
+    use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+    use epaxos_protocol::terms::instance::Path;
+    use epaxos_protocol::terms::message::{Commit, Waiting};
+    use epaxos_protocol::terms::time::Time;
 
     fn step(effects: usize) -> Step {
         let searched = Effect::Event(Box::new(Event::Searched { candidates: 0, edges: 0 }));

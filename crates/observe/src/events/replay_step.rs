@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use crate::events::cluster_event::{ShownState, Step, StepInput};
 use crate::events::log::Entry;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::StoredState;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// One step of a run, without its effects. Replayed after the same steps, the input has the same
 /// effects.

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use epaxos_protocol::command::{Command, Operation, Outcome, Page};
 use epaxos_protocol::event::CommandResult;
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, Page};
 
 /// Returns the puts and deletes with which a command has changed the store: none for a repeated request
 /// or a sweep, and for a transaction those of the branch that it took.

@@ -2,8 +2,8 @@
 
 use crate::events::cluster_event::{Effect, Step, StepInput};
 use crate::network::fields::EventFields;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
 
 impl<'a> EventFields<'a> {
     /// Returns the fields of a step. `payload` returns the payloads that its replica knows. The

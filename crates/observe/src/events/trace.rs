@@ -11,14 +11,14 @@ use crate::events::cluster_event::{Effect, Step, StepInput};
 use crate::events::log::Entry;
 use crate::events::results::brief;
 use crate::text::count::{counted, left_out};
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Outcome, Payload};
-use epaxos_protocol::component::Component;
-use epaxos_protocol::epoch::{Member, member_list, member_name};
 use epaxos_protocol::event::{ChangeEvent, CommandResult, Event, StatusChange};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, FetchSnapshot, Message, SnapshotPart};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::store::component::Component;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Outcome, Payload};
+use epaxos_protocol::terms::epoch::{Member, member_list, member_name};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, FetchSnapshot, Message, SnapshotPart};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// One line of the trace: a part of a log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]

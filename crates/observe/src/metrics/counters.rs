@@ -8,12 +8,12 @@ use hdrhistogram::Histogram;
 use serde_json::{Map, Value, json};
 
 use crate::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, Reason, Reply, Rule};
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// The counters of one replica, or the sum of several.
 #[derive(Clone, Debug)]

@@ -18,8 +18,8 @@ use crate::metrics::series::user_clock::UserClock;
 use crate::network::load::LoadSettings;
 use crate::network::slow_motion::SlowMotion;
 use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
-use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::time::Time;
 
 pub use crate::metrics::series::clients::LONG_WAIT;
 pub use crate::metrics::series::marks::Mark;
@@ -195,6 +195,7 @@ impl Series {
         self.clients.stalls.iter().cloned().chain(open)
     }
 
+    /// Returns the call that has waited longest.
     pub fn oldest_call(&self) -> Option<&Call> {
         if self.is_skipping {
             return None;

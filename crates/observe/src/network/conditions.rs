@@ -17,11 +17,11 @@ use crate::network::links::{Delay, Fault, LinkId, PerLink, happens, sample};
 use crate::network::query::Query;
 use crate::network::slow_motion::SlowMotion;
 use crate::network::topology::Topology;
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::MessageId;
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::time::Time;
 
-pub use epaxos_protocol::step::HeldBy;
+pub use epaxos_protocol::host::step::HeldBy;
 
 /// A message held at a gate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,11 +2,11 @@
 
 use crate::causality::EntryId;
 use crate::network::links::LinkId;
-use epaxos_protocol::command::{Command, Operation, Payload};
 use epaxos_protocol::event::{Event, Timer};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase};
-use epaxos_protocol::message::{Envelope, Message, MessageKind};
+use epaxos_protocol::terms::command::{Command, Operation, Payload};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Path, Phase};
+use epaxos_protocol::terms::message::{Envelope, Message, MessageKind};
 
 /// The fields of something. A query on a field without values never matches.
 #[derive(Clone, Debug, Default)]

@@ -4,8 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// A condition on messages. Fields that are None match every message. Written like the user's
 /// input: `kind=Commit from=R0 to=R3 instance=R0.1`.

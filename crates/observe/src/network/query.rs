@@ -11,11 +11,11 @@ use crate::text::former_names::Named;
 use crate::text::quoting;
 use crate::text::quoting::Word;
 use crate::text::schema;
-use epaxos_protocol::command::shown::quoted;
-use epaxos_protocol::command::text;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase};
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::command::shown::quoted;
+use epaxos_protocol::terms::command::text;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Path, Phase};
+use epaxos_protocol::terms::message::MessageKind;
 
 /// A query.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::network::links::{Delay, LinkId, PerLink};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::Quorums;
 
 /// The site of each replica, and the round-trip times between the sites.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -33,7 +33,7 @@ pub fn size(bytes: u64) -> String {
 }
 
 /// Describes what the monitor lacks of a large replica.
-pub(crate) fn left_out(omitted: &epaxos_protocol::snapshot::Omitted) -> String {
+pub(crate) fn left_out(omitted: &epaxos_protocol::state::snapshot::Omitted) -> String {
     let (keys, instances) = (counted(omitted.keys, "key"), counted(omitted.instances, "instance"));
     format!("the monitor shows a part, without {keys} and {instances}")
 }

@@ -4,7 +4,7 @@
 //! text, as in `{"port":80}` and `it's`. Double quotation marks may contain escapes. Outside of quotation marks, a
 //! backslash makes the next character a text.
 //!
-//! [`text`]: epaxos_protocol::command::text
+//! [`text`]: epaxos_protocol::terms::command::text
 
 use std::borrow::Cow;
 
@@ -172,7 +172,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use epaxos_protocol::command::text;
+    use epaxos_protocol::terms::command::text;
 
     fn texts(line: &str) -> Vec<String> {
         command_words(line).map(|word| word.text().into_owned()).collect()

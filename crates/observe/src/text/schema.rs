@@ -7,8 +7,8 @@
 use std::fmt;
 
 use epaxos_protocol::event::{Reason, Rule, TimerKind};
-use epaxos_protocol::instance::{Path, Phase};
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::instance::{Path, Phase};
+use epaxos_protocol::terms::message::MessageKind;
 
 /// The schema of one event.
 #[derive(Debug)]

@@ -15,7 +15,7 @@ use crate::events::trace::TraceLine;
 use crate::network::fields::EventFields;
 use crate::network::query::Query;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::kv::Store;
+use epaxos_protocol::store::kv::Store;
 
 /// A step that matched a breakpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]

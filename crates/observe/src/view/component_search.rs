@@ -9,7 +9,7 @@ use std::fmt;
 
 use crate::view::View;
 use crate::view::edges::{EdgeLimits, dependencies};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The search from one instance.
 #[derive(Clone, Debug, Default)]

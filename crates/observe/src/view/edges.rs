@@ -8,7 +8,7 @@
 //! show ([`View::known_at`]). An instance that no message shows counts only if a dependency names it.
 
 use crate::view::View;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// How far back to follow a long prefix, in each row.
 #[derive(Clone, Copy, Debug)]

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::events::log::{Entry, EntryId};
-use epaxos_protocol::epoch::{Epoch, Membership};
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::epoch::{Epoch, Membership};
+use epaxos_protocol::terms::id::InstanceId;
 
 /// What the replicas forget when they start an epoch.
 #[derive(Clone, Debug, Default)]

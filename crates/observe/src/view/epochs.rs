@@ -7,11 +7,11 @@ use strum::Display;
 
 use crate::events::log::EntryId;
 use crate::view::{ReplicaView, View};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::epoch::{Epoch, Standing};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::epoch::{Epoch, Standing};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::quorum::Quorums;
 
 /// Why a replica does not simply work in the latest epoch.
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq)]

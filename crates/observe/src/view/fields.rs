@@ -7,7 +7,7 @@ use crate::events::trace::{TraceLine, TracePart};
 use crate::network::fields::EventFields;
 use crate::view::View;
 use crate::view::in_flight::Flight;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 impl<'a> EventFields<'a> {
     /// Returns the fields of a trace line. If the line contains no payload, the view provides it.

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::replica::Replica;
+use epaxos_protocol::terms::command::RequestId;
 
 /// For each held request, the [`Event::HeldBack`] of its group.
 #[derive(Clone, Debug, Default)]

@@ -6,8 +6,8 @@ use crate::events::cluster_event::{ClusterEvent, Effect, ShownState, StepInput};
 use crate::events::log::EntryId;
 use crate::network::conditions::HeldBy;
 use crate::network::filter::Filter;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
 
 /// A message in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]

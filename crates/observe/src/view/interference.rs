@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use epaxos_protocol::command::{Command, Key, Operation, Payload, text};
+use epaxos_protocol::terms::command::{Command, Key, Operation, Payload, text};
 
 /// The cause of an edge.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,9 +95,9 @@ const KEYS_NAMED: usize = 2;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::command::Sweep;
-    use epaxos_protocol::command::{Command, RequestId};
-    use epaxos_protocol::id::ReplicaId;
+    use epaxos_protocol::terms::command::Sweep;
+    use epaxos_protocol::terms::command::{Command, RequestId};
+    use epaxos_protocol::terms::id::ReplicaId;
 
     fn payload(line: &str) -> Payload {
         if line == "sweep" {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::epoch::{Epoch, Incarnation, Membership};
 use epaxos_protocol::event::Event;
+use epaxos_protocol::terms::epoch::{Epoch, Incarnation, Membership};
 
 /// The incarnation of a replica that others have named, and that has taken no step.
 pub const ABSENT: Incarnation = Incarnation(u128::MAX);

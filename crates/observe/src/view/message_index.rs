@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::events::cluster_event::{Effect, StepInput};
 use crate::events::log::{Entry, EntryId};
 use crate::view::in_flight::{Flight, InFlight};
-use epaxos_protocol::id::{InstanceId, MessageId};
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::id::{InstanceId, MessageId};
+use epaxos_protocol::terms::message::Envelope;
 
 /// The index. It grows with the log, and is never truncated.
 #[derive(Clone, Debug, Default)]

@@ -8,7 +8,7 @@
 use std::cmp::Reverse;
 
 use crate::view::{InstanceView, View};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 impl View {
     /// Returns the replica that knows most about an instance: the latest phase in the latest epoch. None if

@@ -11,21 +11,21 @@ use crate::metrics::counters::{Counters, measured};
 use crate::view::held_back::HeldBack;
 use crate::view::members::{ABSENT, replaced_membership};
 use crate::view::silence::SignsOfLife;
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Payload, StateMachine};
-use epaxos_protocol::epoch::{Epoch, Membership};
 use epaxos_protocol::event::{Cause, ChangeEvent, CommandResult, Event, StatusChange, Timer};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Instance, Path, Phase};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::replica::{Replica, StoredState};
-use epaxos_protocol::snapshot::InstalledState;
-use epaxos_protocol::snapshot::Omitted;
-use epaxos_protocol::space::Rows;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::snapshot::InstalledState;
+use epaxos_protocol::state::snapshot::Omitted;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Payload, StateMachine};
+use epaxos_protocol::terms::epoch::{Epoch, Membership};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Instance, Path, Phase};
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::space::Rows;
+use epaxos_protocol::terms::time::Time;
 
 /// One replica as the monitor sees it.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ pub struct ReplicaView {
     /// For each row, the executed instances that the replica has truncated.
     pub truncated: Dependencies,
     /// Whether the store survives a crash: see
-    /// [`Durable::keeps_store`](epaxos_protocol::durable::Durable).
+    /// [`Durable::keeps_store`](epaxos_protocol::state::durable::Durable).
     pub(crate) keeps_store: bool,
     /// Whether the store survives from the first progress report on, as it does since the second release.
     reports_keep_store: bool,
@@ -59,6 +59,7 @@ pub struct ReplicaView {
     /// See also [`ReplicaView::unanswering`].
     pub silent: ReplicaSet,
     pub(crate) signs_of_life: SignsOfLife,
+    /// The commands that it holds back.
     pub held_back: HeldBack,
     /// The slots of its row that it had reserved when its process ended, and for which its journal has
     /// no proposal. It recovers them after its restart.

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// The evidence against the silences of one leader.
 #[derive(Clone, Debug)]

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::attributes::Dependencies;
-use crate::epoch::Epoch;
-use crate::id::{Ballot, ReplicaId};
+use crate::terms::attributes::Dependencies;
+use crate::terms::epoch::Epoch;
+use crate::terms::id::{Ballot, ReplicaId};
 
 /// A step of one replica from one epoch to the next. Its text is a predicate, such as `starts epoch 1`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,12 +1,12 @@
 //! Converts a replica in a change to its [image](crate::image), and back.
 
-use crate::command::StateMachine;
 use crate::image::{ChangeAttempt, ChangeImage, ChangeStage, LaterEpoch, ReplicaImage};
-use crate::kv::Store;
 use crate::membership::Participant;
 use crate::replica::{Budget, Options, Replica};
-use crate::time::Time;
-use crate::validity::{ClusterRange, InvalidState, ensure};
+use crate::state::validity::{ClusterRange, InvalidState, ensure};
+use crate::store::kv::Store;
+use crate::terms::command::StateMachine;
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Participant<M> {
     pub(crate) fn image(&self) -> ReplicaImage {

@@ -4,17 +4,17 @@
 
 use std::sync::Arc;
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
-use crate::epoch::{ChangeRequest, Epoch, Member, Seal};
 use crate::event::{ChangeEvent, Reason};
-use crate::id::{Ballot, ReplicaId};
 use crate::image::{ChangeAttempt, ChangeStage};
 use crate::membership::Participant;
-use crate::message::{ChangeMessage, MessageKind};
-use crate::quorum::ReplicaSet;
 use crate::replica::{Output, require};
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::epoch::{ChangeRequest, Epoch, Member, Seal};
+use crate::terms::id::{Ballot, ReplicaId};
+use crate::terms::message::{ChangeMessage, MessageKind};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Participant<M> {
     /// Begins a change, unless [`ChangeRequest::check`] refuses it.

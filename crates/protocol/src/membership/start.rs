@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use crate::command::StateMachine;
-use crate::epoch::{Epoch, Standing};
 use crate::event::{ChangeEvent, Reason};
-use crate::id::{InstanceId, ReplicaId};
 use crate::image::{ChangeImage, LaterEpoch};
 use crate::membership::{Participant, address};
-use crate::message::{ChangeMessage, Fetch, Message, MessageKind};
-use crate::quorum::ReplicaSet;
 use crate::replica::{Input, Output, Replica, require};
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::command::StateMachine;
+use crate::terms::epoch::{Epoch, Standing};
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::{ChangeMessage, Fetch, Message, MessageKind};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 /// The replica that starts an epoch.
 impl<M: StateMachine> Participant<M> {

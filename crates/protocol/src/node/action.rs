@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::event::Reply;
-use crate::journal::JournalEntry;
-use crate::message::Envelope;
+use crate::host::step::{HeldBy, Step};
 use crate::replica::Deviation;
-use crate::step::{HeldBy, Step};
+use crate::state::journal::JournalEntry;
+use crate::terms::message::Envelope;
 
 /// An action of a node. The program carries the actions out in their order. `C` is the way back to a
 /// client.

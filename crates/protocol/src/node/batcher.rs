@@ -4,12 +4,12 @@ use std::collections::VecDeque;
 
 use smallvec::{SmallVec, smallvec};
 
-use crate::kv::Store;
 use crate::node::clients::Request;
 use crate::node::split::{Member, Splitter};
 use crate::replica::Replica;
 use crate::rules::node::NodeRules;
-use crate::time::Time;
+use crate::store::kv::Store;
+use crate::terms::time::Time;
 
 /// How requests that arrive together become instances.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,7 +141,7 @@ impl<C> Batcher<C> {
 mod tests {
     use super::Grouping::{Alone, Independent, Together};
     use super::*;
-    use crate::command::Operation;
+    use crate::terms::command::Operation;
 
     const LIMITS: BatchLimits = BatchLimits { commands: 4, bytes: 100 };
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::command::{Client, Command, Operation, RequestId};
 use crate::event::Reply;
-use crate::id::ReplicaId;
-use crate::space::Row;
+use crate::terms::command::{Client, Command, Operation, RequestId};
+use crate::terms::id::ReplicaId;
+use crate::terms::space::Row;
 
 /// The way back to a client. The node keeps it, and returns it with the answer.
 pub trait Requester {
@@ -114,10 +114,10 @@ impl<C: Requester> Clients<C> {
 mod tests {
     use super::*;
     use crate::host::Restartable;
-    use crate::message::Message;
     use crate::node::{Action, Grouping, Node, NodeOptions, OpenGate};
     use crate::replica::{Options, StoredState};
-    use crate::time::Time;
+    use crate::terms::message::Message;
+    use crate::terms::time::Time;
 
     impl Requester for () {}
 

@@ -1,9 +1,9 @@
 //! What the messages of a change say about the replica of a node, for the handshakes of its program.
 
-use crate::epoch::Standing;
-use crate::id::InstanceId;
-use crate::message::{ChangeMessage, Envelope};
 use crate::node::Node;
+use crate::terms::epoch::Standing;
+use crate::terms::id::InstanceId;
+use crate::terms::message::{ChangeMessage, Envelope};
 
 #[doc(hidden)]
 impl<C, G> Node<C, G> {

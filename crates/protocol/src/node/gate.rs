@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 
-use crate::id::MessageId;
-use crate::message::Envelope;
-use crate::step::HeldBy;
-use crate::time::Time;
+use crate::host::step::HeldBy;
+use crate::terms::id::MessageId;
+use crate::terms::message::Envelope;
+use crate::terms::time::Time;
 
 /// Decides what becomes of the messages that reach a node. A monitor uses this to hold, delay, drop and
 /// duplicate them.

@@ -1,7 +1,7 @@
 //! The options of a node.
 
-use crate::command::Key;
 use crate::node::BatchLimits;
+use crate::terms::command::Key;
 
 /// The options of a node, apart from those of its replica. The defaults are those of a server.
 #[derive(Clone, Debug)]

@@ -3,11 +3,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::durable::Durable;
-use crate::journal::{EarlyProposals, JournalEntry};
+use crate::host::step::Effect;
 use crate::rules::node::NodeRules;
-use crate::step::Effect;
-use crate::time::Time;
+use crate::state::durable::Durable;
+use crate::state::journal::{EarlyProposals, JournalEntry};
+use crate::terms::time::Time;
 
 /// The outputs of a replica that stores its state.
 ///

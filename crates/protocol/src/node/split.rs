@@ -11,12 +11,12 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::attributes::Dependencies;
-use crate::command::{Operation, StateMachine};
-use crate::keys::KeyMap;
 use crate::replica::{Contention, Replica};
 use crate::rules::node::NodeRules;
-use crate::time::Time;
+use crate::store::keys::KeyMap;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::{Operation, StateMachine};
+use crate::terms::time::Time;
 
 /// For how many rounds an executed instance stays recent.
 const RECENT_ROUNDS: u32 = 8;

@@ -1,11 +1,11 @@
 //! Both sides of a takeover from a slow leader, for an unattended replica.
 
-use crate::command::Payload;
-use crate::id::InstanceId;
-use crate::message::{Commit, Envelope, Message};
 use crate::node::{Action, MessageGate, Node, NodeReport, Requester};
 use crate::replica::Deviation;
-use crate::time::Time;
+use crate::terms::command::Payload;
+use crate::terms::id::InstanceId;
+use crate::terms::message::{Commit, Envelope, Message};
+use crate::terms::time::Time;
 
 impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Lets the next [tick](Node::tick) fire the recovery timer of one of the replica's

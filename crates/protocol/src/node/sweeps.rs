@@ -1,11 +1,11 @@
 //! Proposes a [`Sweep`] when most records of named writes belong to deleted keys.
 
-use crate::command::{Command, Sweep};
+use crate::host::step::StepInput;
 use crate::node::{MessageGate, Node, Requester};
 use crate::replica::Replica;
-use crate::step::StepInput;
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::command::{Command, Sweep};
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 impl<C: Requester, G: MessageGate> Node<C, G> {
     /// A sweep reads all records. It waits until about half of the unmarked ones belong to deleted keys, so

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Value};
-use crate::kv::{Change, ChangeLog, Store};
+use crate::store::kv::{Change, ChangeLog, Store};
+use crate::terms::command::{ANSWER_BYTES_MAX, Key, Listing, Value};
 
 /// The most watches of one node. The node compares each change with the prefix of each.
 pub const WATCHES_MAX: usize = 256;

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use crate::command::{Page, RequestId};
-use crate::kv::ChangeLog;
-use crate::message::SnapshotContent;
 use crate::node::watch_queue::{
     BACKLOG_MAX, BACKLOGS_MAX, ResetReason, WATCHES_MAX, Watch, WatchId, WatchRefusal, WatchUpdate,
     Watches,
 };
 use crate::node::{MessageGate, Node, Requester};
 use crate::replica::{CopyOrder, ListOrder};
-use crate::time::Time;
+use crate::store::kv::ChangeLog;
+use crate::terms::command::{Page, RequestId};
+use crate::terms::message::SnapshotContent;
+use crate::terms::time::Time;
 
 /// Watches. They change no step of the replica.
 #[doc(hidden)]

@@ -4,11 +4,11 @@
 //! They may not know such an instance. It would then stay undecided until a command depends on it, and by that time
 //! too few of them may be left. The node therefore proposes such a command at once.
 
-use crate::attributes::Dependencies;
-use crate::command::{Command, Condition, Key, Operation, Payload, RequestId, Transaction};
+use crate::host::step::StepInput;
 use crate::node::{MessageGate, Node, Requester};
-use crate::step::StepInput;
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::{Command, Condition, Key, Operation, Payload, RequestId, Transaction};
+use crate::terms::time::Time;
 
 impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Proposes a transaction without an effect that interferes with the next withheld instance, if there is one.

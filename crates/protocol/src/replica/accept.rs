@@ -1,15 +1,15 @@
 //! The Accept phase (slow path): a majority votes on a value.
 
-use crate::attributes::Attributes;
-use crate::command::{Payload, StateMachine};
 use crate::event::{Cause, Reason};
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::instance::Path;
-use crate::message::{Accept, AcceptReply, Message, MessageKind};
-use crate::quorum::ReplicaSet;
 use crate::replica::state::Stage;
 use crate::replica::{Output, Replica, require};
-use crate::time::Time;
+use crate::terms::attributes::Attributes;
+use crate::terms::command::{Payload, StateMachine};
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::instance::Path;
+use crate::terms::message::{Accept, AcceptReply, Message, MessageKind};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Gives up the fast path and proposes the attributes that follow from all replies.

@@ -1,12 +1,12 @@
 //! Ballots: which requests and replies count, and what the sender of a refused request learns.
 
-use crate::command::StateMachine;
 use crate::event::{Event, Reason};
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::message::{Message, MessageKind, Nack};
 use crate::replica::accept::send_accept_reply;
 use crate::replica::{Output, Replica, require};
-use crate::time::Time;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::message::{Message, MessageKind, Nack};
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the highest ballot of an instance that this replica has joined.

@@ -6,15 +6,15 @@
 //! asks the others whether it has missed decisions. Otherwise it would lack them until it must
 //! execute a command that depends on them, which never happens in an idle cluster.
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::Instance;
-use crate::message::{Commit, Fetch, Message};
-use crate::quorum::ReplicaSet;
 use crate::replica::{Deviation, Output, Replica};
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::Instance;
+use crate::terms::message::{Commit, Fetch, Message};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the prefix of each row in which this replica has all decisions.

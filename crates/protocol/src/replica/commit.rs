@@ -4,18 +4,18 @@ use std::sync::Arc;
 
 use smallvec::SmallVec;
 
-use crate::attributes::Attributes;
-use crate::command::{Command, Outcome, StateMachine};
-use crate::component::Component;
 use crate::event::{Cause, CommandResult, Event, Reason, Rule};
-use crate::execution::Pass;
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::Path;
-use crate::log_size::LogSize;
-use crate::message::{Commit, Message};
 use crate::replica::state::Stage;
 use crate::replica::{Output, Replica, ReplyOn, require};
-use crate::time::Time;
+use crate::state::log_size::LogSize;
+use crate::store::component::Component;
+use crate::store::execution::Pass;
+use crate::terms::attributes::Attributes;
+use crate::terms::command::{Command, Outcome, StateMachine};
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::Path;
+use crate::terms::message::{Commit, Message};
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Commits an instance that this replica has decided, and sends the decision to all others.

@@ -1,11 +1,11 @@
 //! What a replica knows about the conflicts that a new command would meet. A [node](crate::node) splits its
 //! batches by this. Nothing here changes the replica.
 
-use crate::attributes::Dependencies;
-use crate::command::{Key, Operation, StateMachine};
-use crate::id::InstanceId;
 use crate::replica::Replica;
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::{Key, Operation, StateMachine};
+use crate::terms::id::InstanceId;
+use crate::terms::time::Time;
 
 /// How likely a new command is to delay the others of its instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

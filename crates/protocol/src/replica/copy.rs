@@ -6,12 +6,12 @@
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock, Weak};
 
-use crate::command::{Command, RequestId, StateMachine};
 use crate::image::DraftImage;
-use crate::message::SnapshotContent;
 use crate::replica::Replica;
 use crate::replica::draft::Parts;
 use crate::replica::pinned_list::PinnedList;
+use crate::terms::command::{Command, RequestId, StateMachine};
+use crate::terms::message::SnapshotContent;
 
 /// The size of a copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use std::iter::from_fn;
 use std::ops::Bound;
 
-use crate::command::{Command, Key, Operation, Outcome, StateMachine};
 use crate::image::{DraftImage, UnreadKeys};
-use crate::message::{Commit, SnapshotContent};
 use crate::replica::DurableStore;
 use crate::replica::state::{ITEM_BYTES, part_size};
-use crate::stored_writes::StoredWrites;
+use crate::terms::command::{Command, Key, Operation, Outcome, StateMachine};
+use crate::terms::message::{Commit, SnapshotContent};
+use crate::terms::stored_writes::StoredWrites;
 
 impl DraftImage {
     /// Begins a snapshot of the present store, with these executed instances.
@@ -140,12 +140,12 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::command::RequestId;
-    use crate::command::Sweep;
-    use crate::id::ReplicaId;
-    use crate::kv::Store;
     use crate::rules::Rules;
-    use crate::thresholds::{Threshold, Thresholds};
+    use crate::store::kv::Store;
+    use crate::terms::command::RequestId;
+    use crate::terms::command::Sweep;
+    use crate::terms::id::ReplicaId;
+    use crate::util::thresholds::{Threshold, Thresholds};
 
     fn command() -> impl Strategy<Value = Command> {
         let command = |(kind, x, y, number): (u8, String, String, u64)| {

@@ -4,17 +4,17 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Payload, StateMachine};
-use crate::epoch::Membership;
 use crate::event::{Cause, HeldFor};
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::Path;
-use crate::message::{Commit, MessageKind};
 use crate::replica::{Output, Replica};
 use crate::rules::membership::could_hide_conflict;
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{Command, Payload, StateMachine};
+use crate::terms::epoch::Membership;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::Path;
+use crate::terms::message::{Commit, MessageKind};
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 impl<M: StateMachine> Replica<M> {
     pub(crate) fn membership_mut(&mut self) -> &mut Membership {

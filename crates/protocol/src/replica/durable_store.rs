@@ -2,17 +2,17 @@
 
 use std::ops::Bound;
 
-use crate::attributes::Dependencies;
-use crate::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
-use crate::id::ReplicaId;
-use crate::journal::StoredContents;
 use crate::replica::requests::Requests;
 use crate::rules::Rules;
-use crate::stored_writes::StoredWrites;
-use crate::thresholds::Thresholds;
+use crate::state::journal::StoredContents;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
+use crate::terms::id::ReplicaId;
+use crate::terms::stored_writes::StoredWrites;
+use crate::util::thresholds::Thresholds;
 
 /// The part of the state that must survive a crash only if
-/// [`Durable::keeps_store`](crate::durable::Durable::keeps_store) holds. The
+/// [`Durable::keeps_store`](crate::state::durable::Durable::keeps_store) holds. The
 /// replica cannot execute instances again that are missing from its log. It must not execute the
 /// others again either: after a truncation, other replicas may recover commands that do not depend on
 /// them.
@@ -67,7 +67,7 @@ impl<M: StateMachine> DurableStore<M> {
         records.stored_writes()
     }
 
-    /// Continues in an epoch with this [base](crate::epoch::Epoch::base). Like a snapshot, the store then
+    /// Continues in an epoch with this [base](crate::terms::epoch::Epoch::base). Like a snapshot, the store then
     /// remembers no reads.
     pub(super) fn begin_epoch(&mut self, base: &Dependencies, rules: &Rules) {
         self.executed = base.slots_beyond(&Dependencies::NONE);

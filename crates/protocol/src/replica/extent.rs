@@ -1,12 +1,12 @@
-//! Whether a copy of the state fits into a [budget](crate::excerpt). The remembered reads have a small
+//! Whether a copy of the state fits into a [budget](crate::host::excerpt). The remembered reads have a small
 //! limit of their own, and the other parts grow only with the log.
 
-use crate::command::{Key, Value};
 use crate::image::DraftImage;
-use crate::instance::Instance;
-use crate::kv::Store;
-use crate::message::SnapshotContent;
 use crate::replica::{DurableStore, Replica};
+use crate::store::kv::Store;
+use crate::terms::command::{Key, Value};
+use crate::terms::instance::Instance;
+use crate::terms::message::SnapshotContent;
 
 /// The bytes that a copy may still take. Each item costs some, so a budget also limits their number.
 #[derive(Debug)]

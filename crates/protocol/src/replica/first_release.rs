@@ -6,13 +6,13 @@
 
 use std::cmp::Reverse;
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
-use crate::id::{Ballot, ReplicaId};
-use crate::message::Message;
-use crate::quorum::ReplicaSet;
 use crate::replica::{Output, Replica};
 use crate::rules::Rules;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{Ballot, ReplicaId};
+use crate::terms::message::Message;
+use crate::terms::quorum::ReplicaSet;
 
 /// What every replica does, except one of the first release.
 impl Rules {

@@ -9,13 +9,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::command::{Command, StateMachine};
 use crate::event::{Event, HeldFor};
-use crate::execution::Pass;
-use crate::id::InstanceId;
 use crate::replica::{Output, Replica};
-use crate::thresholds::{Threshold, Thresholds};
-use crate::time::Time;
+use crate::store::execution::Pass;
+use crate::terms::command::{Command, StateMachine};
+use crate::terms::id::InstanceId;
+use crate::terms::time::Time;
+use crate::util::thresholds::{Threshold, Thresholds};
 
 impl<M: StateMachine> Replica<M> {
     /// Returns why new commands must wait, if they must.
@@ -122,7 +122,7 @@ fn batches(groups: Vec<Vec<Command>>, thresholds: &Thresholds) -> Vec<Vec<Comman
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Operation, RequestId};
+    use crate::terms::command::{Operation, RequestId};
 
     #[test]
     fn released_groups_stay_whole_and_within_the_limits() {

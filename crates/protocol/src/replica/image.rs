@@ -7,15 +7,15 @@ use std::num::NonZeroU64;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::command::StateMachine;
-use crate::durable::Durable;
-use crate::id::ReplicaId;
 use crate::image::{ReplicaImage, RunningImage, StoreImage};
-use crate::journal::{LogProgress, StoredContents};
-use crate::quorum::CLUSTER_SIZES;
 use crate::replica::state::Peers;
 use crate::replica::{DurableStore, Options, Replica, StoredState};
-use crate::validity::{ClusterRange, InvalidState, ensure};
+use crate::state::durable::Durable;
+use crate::state::journal::{LogProgress, StoredContents};
+use crate::state::validity::{ClusterRange, InvalidState, ensure};
+use crate::terms::command::StateMachine;
+use crate::terms::id::ReplicaId;
+use crate::terms::quorum::CLUSTER_SIZES;
 
 /// The state that survives a crash: the log, and possibly the store.
 type Survivors<M> = (Durable, Option<DurableStore<M>>);

@@ -1,11 +1,11 @@
 //! Invariants of a single replica that hold after every step. Tests, the simulator and the model
 //! checker verify them. Properties across replicas are verified in `epaxos_analysis::check`.
 
-use crate::command::{Payload, StateMachine};
-use crate::id::InstanceId;
-use crate::instance::{Instance, Phase};
 use crate::replica::Replica;
-use crate::validity::{InvalidState, ensure};
+use crate::state::validity::{InvalidState, ensure};
+use crate::terms::command::{Payload, StateMachine};
+use crate::terms::id::InstanceId;
+use crate::terms::instance::{Instance, Phase};
 
 impl<M: StateMachine> Replica<M> {
     /// Panics if the state of the replica is inconsistent. Reads the whole log.

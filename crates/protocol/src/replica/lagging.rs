@@ -12,14 +12,14 @@
 //! that time are decided. Until then it can still report conflicts with those. Later proposals that
 //! it holds unchanged depend on the truncated instances.
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
 use crate::event::{Event, Reason};
-use crate::id::{InstanceId, ReplicaId};
-use crate::message::{Message, Truncated};
 use crate::replica::state::{Attempts, Held};
 use crate::replica::{Output, Replica};
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::{Message, Truncated};
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Whether another replica has not executed instances that this one has truncated.

@@ -7,14 +7,14 @@
 //! network had lost it. A replica that was down for a long time may receive such a message from a
 //! correct peer. It then fetches the missing instances from the sender, and accepts later messages.
 
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, StateMachine};
 use crate::event::Reason;
-use crate::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use crate::message::{Commit, Message, SnapshotContent, ValidateReply};
 use crate::replica::{Output, Replica, require};
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{Command, StateMachine};
+use crate::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use crate::terms::message::{Commit, Message, SnapshotContent, ValidateReply};
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 /// The approximate size of an instance without its keys and values, in bytes. Includes the numbers
 /// of its keys, its timer and its vertex in the execution graph.
@@ -224,15 +224,15 @@ impl<M: StateMachine> Replica<M> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Operation, Payload, RequestId, Value};
     use crate::event::Event;
-    use crate::id::Ballot;
-    use crate::instance::{Path, Proposal};
-    use crate::kv::Store;
-    use crate::message::{
+    use crate::replica::{Input, Options};
+    use crate::store::kv::Store;
+    use crate::terms::command::{Operation, Payload, RequestId, Value};
+    use crate::terms::id::Ballot;
+    use crate::terms::instance::{Path, Proposal};
+    use crate::terms::message::{
         Accept, Executed, Fetch, PreAccept, Recover, Truncated, Validate, Waiting,
     };
-    use crate::replica::{Input, Options};
 
     const AHEAD_MAX: u64 = Threshold::SlotsAhead.default_value();
     const BACKLOG_BYTES_MAX: u64 = Threshold::BacklogBytes.default_value();

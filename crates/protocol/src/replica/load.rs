@@ -10,13 +10,13 @@
 //! A few large commands on a slow link have the same effect. Only the host can see that, so it tells an
 //! unattended replica which peers are *congested*.
 
-use crate::command::StateMachine;
-use crate::id::{InstanceId, ReplicaId};
-use crate::quorum::ReplicaSet;
 use crate::replica::Replica;
 use crate::replica::state::Stage;
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 impl<M: StateMachine> Replica<M> {
     /// Whether so many instances are undecided here that replies may take long.
@@ -77,13 +77,13 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::attributes::{Attributes, Dependencies};
-    use crate::command::{Command, Operation, Payload, RequestId};
-    use crate::id::Ballot;
-    use crate::instance::Proposal;
-    use crate::kv::Store;
-    use crate::message::{Executed, Message, PreAccept};
     use crate::replica::{Input, Options, Output};
+    use crate::store::kv::Store;
+    use crate::terms::attributes::{Attributes, Dependencies};
+    use crate::terms::command::{Command, Operation, Payload, RequestId};
+    use crate::terms::id::Ballot;
+    use crate::terms::instance::Proposal;
+    use crate::terms::message::{Executed, Message, PreAccept};
 
     const LOADED: usize = 1_024;
     const SECOND: Duration = Duration::from_secs(1);

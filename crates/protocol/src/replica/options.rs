@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::ReplicaId;
-use crate::quorum::Quorums;
-use crate::retention::Retention;
 use crate::round_trips::QuorumOrder;
 use crate::rules::Rules;
-use crate::thresholds::Thresholds;
+use crate::state::retention::Retention;
+use crate::terms::id::ReplicaId;
+use crate::terms::quorum::Quorums;
+use crate::util::thresholds::Thresholds;
 
 /// When the replica answers a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -133,7 +133,7 @@ pub struct Options {
     /// them off.
     pub observed: bool,
     /// Whether the replica collects the changes of its durable state for the
-    /// [journal](crate::journal) of its host.
+    /// [journal](crate::state::journal) of its host.
     pub journaled: bool,
     /// Whether no script or recording fixes the steps of the replica. It then keeps the ballot of a recovery that has
     /// no quorum yet or waits for a conflict, allows for congested peers, marks peers silent when it loses an

@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::{Arc, Weak};
 
-use crate::command::{Command, Key, Listing, PAGE_KEYS_MAX, Page, RequestId, StateMachine, Value};
 use crate::replica::Replica;
+use crate::terms::command::{
+    Command, Key, Listing, PAGE_KEYS_MAX, Page, RequestId, StateMachine, Value,
+};
 
 /// Asks a replica to pin the keys of a listing.
 #[derive(Clone, Debug)]
@@ -114,8 +116,8 @@ const ENTRY_BYTES: usize = 64;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::Operation;
-    use crate::kv::Store;
+    use crate::store::kv::Store;
+    use crate::terms::command::Operation;
 
     fn pinned(moment: &Arc<RequestId>, listing: Listing) -> PinnedList {
         let order = ListOrder::at(moment, listing);

@@ -3,16 +3,16 @@
 
 use std::sync::Arc;
 
-use crate::attributes::Attributes;
-use crate::command::{Command, Payload, StateMachine};
 use crate::event::{Cause, Event, Reason};
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::instance::{Path, Proposal};
-use crate::message::{Message, MessageKind, PreAccept, PreAcceptReply};
-use crate::quorum::{PreAcceptTally, ReplicaSet, Verdict};
 use crate::replica::state::Stage;
 use crate::replica::{Output, Replica, require};
-use crate::time::Time;
+use crate::terms::attributes::Attributes;
+use crate::terms::command::{Command, Payload, StateMachine};
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::instance::{Path, Proposal};
+use crate::terms::message::{Message, MessageKind, PreAccept, PreAcceptReply};
+use crate::terms::quorum::{PreAcceptTally, ReplicaSet, Verdict};
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Handles commands from clients. All new commands become one instance. A repeated command gets

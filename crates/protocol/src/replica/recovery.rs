@@ -6,17 +6,17 @@
 
 use std::collections::BTreeMap;
 
-use crate::command::StateMachine;
 use crate::event::{Cause, Event, Reason, Rule};
-use crate::execution::Blocked;
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::instance::Instance;
-use crate::message::{Message, MessageKind, Recover, RecoverReply};
 use crate::replica::state::Stage;
 use crate::replica::{Deviation, Output, Replica, require};
 use crate::rules::recovery::{RecoveredValue, Recovery};
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::store::execution::Blocked;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::instance::Instance;
+use crate::terms::message::{Message, MessageKind, Recover, RecoverReply};
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 impl<M: StateMachine> Replica<M> {
     /// Sets a timer to recover an instance, unless it is decided or a timer is set. Does nothing
@@ -246,12 +246,12 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::attributes::Attributes;
-    use crate::command::{Command, Operation, Payload, RequestId};
-    use crate::instance::Path;
-    use crate::kv::Store;
-    use crate::message::Commit;
     use crate::replica::{Input, Options};
+    use crate::store::kv::Store;
+    use crate::terms::attributes::Attributes;
+    use crate::terms::command::{Command, Operation, Payload, RequestId};
+    use crate::terms::instance::Path;
+    use crate::terms::message::Commit;
 
     #[test]
     fn a_replica_recovers_many_missed_instances_at_the_same_time() {

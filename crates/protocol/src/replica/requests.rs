@@ -8,17 +8,17 @@ mod writes;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::command::{Client, Command, Operation, Outcome, RequestId};
 use crate::event::Reply;
-use crate::id::ReplicaId;
 use crate::image::RequestImage;
-use crate::instance::Path;
 use crate::replica::Output;
 use crate::rules::Rules;
-use crate::space::Row;
-use crate::stored_writes::StoredWrites;
-use crate::thresholds::Thresholds;
-use crate::time::Time;
+use crate::terms::command::{Client, Command, Operation, Outcome, RequestId};
+use crate::terms::id::ReplicaId;
+use crate::terms::instance::Path;
+use crate::terms::space::Row;
+use crate::terms::stored_writes::StoredWrites;
+use crate::terms::time::Time;
+use crate::util::thresholds::Thresholds;
 
 use self::remembered::RequestOutcomes;
 

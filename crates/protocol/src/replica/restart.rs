@@ -1,11 +1,5 @@
 //! Crash and restart: which state survives, and how a replica rebuilds the rest.
 
-use crate::command::StateMachine;
-use crate::durable::Durable;
-use crate::execution::Execution;
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::Phase;
-use crate::quorum::{PreAcceptTally, ReplicaSet};
 use crate::replica::copy::OpenOrders;
 use crate::replica::requests::Requests;
 use crate::replica::state::{
@@ -13,7 +7,13 @@ use crate::replica::state::{
 };
 use crate::replica::unstored::Unstored;
 use crate::replica::{DurableStore, Options, Output, Replica};
-use crate::time::Time;
+use crate::state::durable::Durable;
+use crate::store::execution::Execution;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::Phase;
+use crate::terms::quorum::{PreAcceptTally, ReplicaSet};
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the state that survives a crash. This includes the store only if the log cannot
@@ -203,13 +203,13 @@ impl<M: StateMachine> Replica<M> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::attributes::Attributes;
-    use crate::command::{Command, Operation, Payload, RequestId};
-    use crate::id::Ballot;
-    use crate::instance::Proposal;
-    use crate::kv::Store;
-    use crate::message::{Accept, Message, PreAccept, Recover, Validate};
     use crate::replica::Input;
+    use crate::store::kv::Store;
+    use crate::terms::attributes::Attributes;
+    use crate::terms::command::{Command, Operation, Payload, RequestId};
+    use crate::terms::id::Ballot;
+    use crate::terms::instance::Proposal;
+    use crate::terms::message::{Accept, Message, PreAccept, Recover, Validate};
 
     fn put(value: &str) -> Payload {
         let request = RequestId::named("ann", value.len() as u64);

@@ -1,11 +1,11 @@
 //! [Scans](Command::is_scan): their dependencies, and what a host needs to know to propose a sweep.
 
-use crate::attributes::Dependencies;
-use crate::command::{Command, StateMachine};
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::Instance;
-use crate::kv::Store;
 use crate::replica::Replica;
+use crate::store::kv::Store;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::{Command, StateMachine};
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::Instance;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the last write or scan of each row, on which the new scan `id` depends. They come from the log, so
@@ -58,7 +58,7 @@ impl Replica<Store> {
         self.store.requests.remembered().excess()
     }
 
-    /// Returns the number that the next [compaction](crate::command::Sweep::Compaction) must name. Each one changes it, and it is
+    /// Returns the number that the next [compaction](crate::terms::command::Sweep::Compaction) must name. Each one changes it, and it is
     /// 0 if the next one would drop nothing.
     pub fn record_generation(&self) -> u64 {
         self.store.requests.remembered().generation()

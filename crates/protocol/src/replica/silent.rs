@@ -13,13 +13,13 @@
 //! replica from time to time, without waiting for its reply. This needs no timer: an idle cluster
 //! sends nothing.
 
-use crate::command::StateMachine;
 use crate::event::Event;
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::message::MessageKind;
-use crate::quorum::ReplicaSet;
 use crate::replica::{Deviation, Output, Replica};
-use crate::time::Time;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::message::MessageKind;
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the replicas that did not reply in time. This replica asks others first.
@@ -83,12 +83,12 @@ impl<M: StateMachine> Replica<M> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::attributes::Attributes;
-    use crate::command::{Command, Operation, Payload, RequestId};
-    use crate::instance::Path;
-    use crate::kv::Store;
-    use crate::message::{Accept, Commit, Message, Nack, PreAcceptReply, Recover};
     use crate::replica::{Input, Options};
+    use crate::store::kv::Store;
+    use crate::terms::attributes::Attributes;
+    use crate::terms::command::{Command, Operation, Payload, RequestId};
+    use crate::terms::instance::Path;
+    use crate::terms::message::{Accept, Commit, Message, Nack, PreAcceptReply, Recover};
 
     /// Returns the replicas that R0 of seven marks silent when the fast-path timer of the first of
     /// `count` commands fires. R1, R2 and R3 have replied; R4 has not.

@@ -9,14 +9,14 @@ mod outgoing;
 #[cfg(test)]
 mod tests;
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
 use crate::event::Reason;
-use crate::id::{InstanceId, ReplicaId};
-use crate::message::{Executed, Message, SnapshotPart};
 use crate::replica::state::SnapshotStep;
 use crate::replica::{Output, Replica};
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::{Executed, Message, SnapshotPart};
+use crate::terms::time::Time;
 
 use self::install::Unusable;
 

@@ -1,12 +1,12 @@
 //! The state of a replica that a host rebuilds from its journal.
 
-use crate::command::StateMachine;
-use crate::durable::Durable;
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::Phase;
-use crate::journal::{ChangedInstance, JournalEntry, LogProgress, StoredContents};
 use crate::replica::{DurableStore, Options};
-use crate::validity::ClusterRange;
+use crate::state::durable::Durable;
+use crate::state::journal::{ChangedInstance, JournalEntry, LogProgress, StoredContents};
+use crate::state::validity::ClusterRange;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::Phase;
 
 /// The state of a replica, rebuilt from its journal.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,12 +3,12 @@
 //! Each command that depends on such an instance waits for it, at every replica. The host can compare that wait
 //! with the latency of its own commits, and then lets the recovery timer fire early. That is safe at any time.
 
-use crate::attributes::Dependencies;
-use crate::command::{Command, Outcome, StateMachine};
-use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::replica::Replica;
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::{Command, Outcome, StateMachine};
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the undecided instances that this replica could take over, each with its present ballot. Returns none

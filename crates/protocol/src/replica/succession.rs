@@ -4,15 +4,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::command::{Command, RequestId, StateMachine};
-use crate::durable::Durable;
-use crate::epoch::{Epoch, Incarnation, Membership};
 use crate::event::HeldFor;
-use crate::id::{InstanceId, ReplicaId};
-use crate::message::Commit;
-use crate::quorum::ReplicaSet;
 use crate::replica::{DurableStore, Options, Output, Replica};
-use crate::time::Time;
+use crate::state::durable::Durable;
+use crate::terms::command::{Command, RequestId, StateMachine};
+use crate::terms::epoch::{Epoch, Incarnation, Membership};
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::Commit;
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns a replica with an empty disk. Its first journal entry replaces all that the host has stored.

@@ -1,14 +1,14 @@
 //! Timers: repeated requests, and the timeouts of the fast path and of recovery.
 
-use crate::command::StateMachine;
 use crate::event::{Event, Timer, TimerKind};
-use crate::id::InstanceId;
-use crate::instance::Proposal;
-use crate::message::{Accept, Message, PreAccept, Recover, Validate, Waiting};
 use crate::replica::state::Stage;
 use crate::replica::{Deviation, Output, Replica, Timeouts};
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::command::StateMachine;
+use crate::terms::id::InstanceId;
+use crate::terms::instance::Proposal;
+use crate::terms::message::{Accept, Message, PreAccept, Recover, Validate, Waiting};
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the time at which the replica needs an [`Input::Wake`](super::Input::Wake), or `None` if

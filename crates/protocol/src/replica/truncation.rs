@@ -4,19 +4,19 @@
 //! Every replica executes an undecided instance after the truncated ones, with or without a dependency
 //! on them. But a recovery may have chosen a no-op *because* this replica knows a conflict, and will
 //! therefore never confirm the proposal. A replica that forgets instances thus adds them to its
-//! [fence](crate::durable::Durable::fence). `docs/safety.md` has the argument.
+//! [fence](crate::state::durable::Durable::fence). `docs/safety.md` has the argument.
 //!
 //! A replica must never execute again what it has reported as executed. Its store must therefore
 //! survive a crash from its first report on.
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
 use crate::event::Event;
-use crate::id::{InstanceId, ReplicaId};
-use crate::log_size::LogSize;
-use crate::message::{Executed, Message};
 use crate::replica::{Output, Replica};
-use crate::time::Time;
+use crate::state::log_size::LogSize;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::{Executed, Message};
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the executed prefix of each row.

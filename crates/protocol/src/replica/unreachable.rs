@@ -6,12 +6,12 @@
 
 use std::time::Duration;
 
-use crate::command::StateMachine;
-use crate::id::InstanceId;
-use crate::quorum::ReplicaSet;
 use crate::replica::state::Stage;
 use crate::replica::{Output, Replica};
-use crate::time::Time;
+use crate::terms::command::StateMachine;
+use crate::terms::id::InstanceId;
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the replicas that the host has last reported as unreachable.

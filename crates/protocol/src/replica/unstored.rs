@@ -1,15 +1,15 @@
 //! The changes of the durable state that the host has not taken yet. See
-//! [`journal`](crate::journal).
+//! [`journal`](crate::state::journal).
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::command::{Payload, StateMachine};
-use crate::durable::Durable;
-use crate::id::InstanceId;
-use crate::instance::Instance;
-use crate::journal::{ChangedInstance, JournalEntry, LogProgress, StoredContents};
 use crate::replica::{DurableStore, Replica, StoredState};
-use crate::thresholds::{Threshold, Thresholds};
+use crate::state::durable::Durable;
+use crate::state::journal::{ChangedInstance, JournalEntry, LogProgress, StoredContents};
+use crate::terms::command::{Payload, StateMachine};
+use crate::terms::id::InstanceId;
+use crate::terms::instance::Instance;
+use crate::util::thresholds::{Threshold, Thresholds};
 
 /// The changes since the last entry of the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -4,17 +4,17 @@
 
 use std::collections::BTreeMap;
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
 use crate::event::{Reason, Rule};
-use crate::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use crate::instance::Proposal;
-use crate::message::{Conflict, Message, MessageKind, Validate, ValidateReply, Waiting};
-use crate::quorum::ReplicaSet;
 use crate::replica::state::Stage;
 use crate::replica::{Output, Replica, require};
 use crate::rules::recovery::{Validation, WaitingRecoveries};
-use crate::time::Time;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use crate::terms::instance::Proposal;
+use crate::terms::message::{Conflict, Message, MessageKind, Validate, ValidateReply, Waiting};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Starts validation: collects this replica's own conflicts and asks the rest of Q for theirs.

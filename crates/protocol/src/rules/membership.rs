@@ -1,12 +1,12 @@
 //! The rules of a [change of the members](crate::membership). `docs/membership.md` has their names.
 
-use crate::attributes::Dependencies;
-use crate::command::Command;
-use crate::durable::Durable;
-use crate::epoch::{Epoch, Incarnation, Seal};
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::message::MessageKind;
-use crate::quorum::{Quorums, ReplicaSet};
+use crate::state::durable::Durable;
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::Command;
+use crate::terms::epoch::{Epoch, Incarnation, Seal};
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::message::MessageKind;
+use crate::terms::quorum::{Quorums, ReplicaSet};
 
 /// The rules of a change. Tests replace single ones, like those of the replica.
 #[derive(Clone, Copy, Debug)]

@@ -3,21 +3,23 @@
 
 use std::collections::BTreeMap;
 
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Outcome, Payload, TransactionResult};
-use crate::durable::Durable;
-use crate::epoch::{Epoch, Incarnation, Seal};
 use crate::event::Reason;
-use crate::id::{Ballot, InstanceId, ReplicaId};
-use crate::instance::{Instance, Proposal};
-use crate::journal::EarlyProposals;
-use crate::keys::KeyAccess;
-use crate::message::{Commit, Conflict, Message, MessageKind, RecoverReply, SnapshotContent};
-use crate::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 use crate::rules::membership::MembershipRules;
 use crate::rules::node::NodeRules;
 use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
 use crate::rules::{KnownInstances, Rules};
+use crate::state::durable::Durable;
+use crate::state::journal::EarlyProposals;
+use crate::store::keys::KeyAccess;
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{Command, Outcome, Payload, TransactionResult};
+use crate::terms::epoch::{Epoch, Incarnation, Seal};
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::instance::{Instance, Proposal};
+use crate::terms::message::{
+    Commit, Conflict, Message, MessageKind, RecoverReply, SnapshotContent,
+};
+use crate::terms::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 
 /// Defines methods that call the fields of the same names.
 macro_rules! methods {

@@ -1,9 +1,9 @@
 //! The rules of a [node](crate::node): when outputs leave, which requests share an instance, how a gate
 //! names duplicates, and what keeps a majority serving.
 
-use crate::durable::Durable;
-use crate::journal::EarlyProposals;
-use crate::message::Message;
+use crate::state::durable::Durable;
+use crate::state::journal::EarlyProposals;
+use crate::terms::message::Message;
 
 /// The rules of a node. Tests replace single ones, like those of the replica.
 #[derive(Clone, Copy, Debug)]

@@ -15,14 +15,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::attributes::Attributes;
-use crate::command::Payload;
 use crate::event::Rule;
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::{Instance, Phase, Proposal};
-use crate::message::RecoverReply;
-use crate::quorum::{Quorums, ReplicaSet};
-use crate::space::Rows;
+use crate::terms::attributes::Attributes;
+use crate::terms::command::Payload;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::{Instance, Phase, Proposal};
+use crate::terms::message::RecoverReply;
+use crate::terms::quorum::{Quorums, ReplicaSet};
+use crate::terms::space::Rows;
 
 /// What a recovery does after a recovery quorum has replied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,9 +3,9 @@
 
 use strum::{Display, EnumString, VariantArray};
 
-use crate::instance::Phase;
-use crate::keys::KeyAccess;
 use crate::rules::Rules;
+use crate::store::keys::KeyAccess;
+use crate::terms::instance::Phase;
 
 /// A rule that replicas in the simulator can go without.
 #[derive(Display, EnumString, VariantArray)]

@@ -10,11 +10,11 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::cells::glyphs;
 use epaxos_observe::control::load::LoadGenerator;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::command::shown;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::message::Message;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::message::Message;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Returns the first word of an operation.
 pub(crate) fn verb(operation: &Operation) -> &'static str {

@@ -9,7 +9,7 @@ use ratatui::style::{Color, Modifier, Style};
 use serde::{Deserialize, Serialize};
 use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
 
-use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::terms::instance::{Path, Phase};
 
 /// A colour theme.
 #[derive(EnumCount, VariantArray, IntoStaticStr, EnumString)]

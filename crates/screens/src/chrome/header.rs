@@ -30,9 +30,9 @@ use epaxos_observe::network::links::{Delay, PerLink};
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::ReplicaView;
 use epaxos_observe::view::epochs::MemberState;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::rules::removed::RemovedRule;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Draws the state of the cluster.
 pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {

@@ -15,9 +15,9 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::replay_step::ReplayInput;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::Command;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Draws as many steps as fit around the current position, and a slider for the whole run.
 pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {

@@ -14,7 +14,7 @@ use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::command::StepCount;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::what_if::StepChange;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A command with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]

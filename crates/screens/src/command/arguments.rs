@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_observe::text::quoting;
 use epaxos_observe::text::quoting::Word;
-use epaxos_protocol::id::{ParseIdError, ReplicaId};
+use epaxos_protocol::terms::id::{ParseIdError, ReplicaId};
 
 /// Why the arguments of a command are refused.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::typed::is_step_number;
 use epaxos_observe::text::quoting;
 use epaxos_observe::text::quoting::Word;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A parsed line.
 #[derive(Clone)]

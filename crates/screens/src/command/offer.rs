@@ -7,7 +7,7 @@ use crate::command::action::Action;
 use crate::command::keys::KeyPress;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A hint on the screen: its label, its keys, and what these or a click do.
 #[derive(Clone, Debug, PartialEq, Eq)]

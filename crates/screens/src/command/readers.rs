@@ -14,7 +14,7 @@ use crate::command::saving::Save;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::cluster::ProposedOperation;
-use epaxos_protocol::command::Operation;
+use epaxos_protocol::terms::command::Operation;
 
 type Read = Result<Action, ArgumentError>;
 

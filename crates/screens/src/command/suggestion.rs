@@ -6,7 +6,7 @@ use crate::command::row::Row;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::script::typed::is_slip;
 use epaxos_observe::text::nearest::nearest;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The commands that people abbreviate, the most likely first. None of them does harm.
 const ABBREVIATED: &[&str] = &[

@@ -7,10 +7,10 @@ use crate::command::rates::rates;
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::text;
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::terms::command::text;
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// The names in the current view that can complete a word.
 #[derive(Clone, Debug, Default)]
@@ -32,10 +32,10 @@ pub struct KnownNames {
 impl KnownNames {
     /// Collects the names in a view, up to a maximum of each kind.
     pub fn of(view: &View) -> Self {
-        let latest = |row: epaxos_protocol::id::ReplicaId| {
+        let latest = |row: epaxos_protocol::terms::id::ReplicaId| {
             let replica = view.replica(row);
             replica.instances.row(row).rev().take(NAMES_MAX).map(move |(slot, instance)| {
-                (epaxos_protocol::id::InstanceId::new(row, slot), instance)
+                (epaxos_protocol::terms::id::InstanceId::new(row, slot), instance)
             })
         };
         let rows = view.ids();

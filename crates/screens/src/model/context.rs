@@ -82,7 +82,7 @@ use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 pub use crate::model::context::feedback::Feedback;
 pub(crate) use crate::model::context::feedback::Navigation;

@@ -21,10 +21,10 @@ use epaxos_observe::events::results::brief;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Client, Command};
 use epaxos_protocol::event;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Client, Command};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// The list of clients.
 #[derive(Clone, Debug, Default)]

@@ -46,7 +46,7 @@ use crate::widgets::draw::{framed, legend, offers};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 

@@ -17,7 +17,7 @@ use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
 use epaxos_observe::metrics::counters::Counters;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::message::MessageKind;
 
 pub(super) use summary::reply_to;
 

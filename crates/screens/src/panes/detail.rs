@@ -19,11 +19,11 @@ use crate::widgets::list::ListState;
 use epaxos_analysis::explain::question::Question;
 use epaxos_analysis::explain::{explain, is_known, joined_ballots, proposal};
 use epaxos_observe::view::InstanceView;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// The pane with the selected instance.
 #[derive(Clone, Debug, Default)]

@@ -21,11 +21,11 @@ use epaxos_observe::events::trace::reach;
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::epoch::{member_list, member_name};
 use epaxos_protocol::event::{Event, HeldFor, StatusChange};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::epoch::{member_list, member_name};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::Envelope;
 
 /// The description of the selected event.
 ///

@@ -36,8 +36,8 @@ use crate::widgets::draw::{draw_lines, framed_view, row_of};
 use epaxos_analysis::check::Property;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("execution");
 

@@ -41,7 +41,7 @@ use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::{draw_lines, framed, offers};
 use epaxos_core::script::command::{NetworkChange, Scope, ScriptCommand};
 use epaxos_observe::network::links::{Delay, LinkId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The matrix of links and replicas.
 #[derive(Clone, Debug)]

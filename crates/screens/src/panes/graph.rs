@@ -28,9 +28,9 @@ use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed_view,
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::View;
 use epaxos_observe::view::edges::depends;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::MessageKind;
 
 const CONTEXT: KeyContext = KeyContext::Pane("graph");
 

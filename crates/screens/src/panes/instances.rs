@@ -22,8 +22,8 @@ use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed_view, instance, legend};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("instances");
 

@@ -29,8 +29,8 @@ use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::members;
 use crate::widgets::draw::{draw_lines, instance, welcome};
 use epaxos_observe::view::{InstanceView, ReplicaView};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 const CONTEXT: KeyContext = KeyContext::Pane("logs");
 

@@ -34,8 +34,8 @@ use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Message;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Message;
 
 const CONTEXT: KeyContext = KeyContext::Pane("messages");
 

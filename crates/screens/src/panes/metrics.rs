@@ -21,7 +21,7 @@ use epaxos_observe::metrics::counters::Counters;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
 use epaxos_protocol::event::{Reason, Rule};
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::message::MessageKind;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

@@ -22,8 +22,8 @@ use crate::widgets::draw::{draw_lines, framed, row_of};
 use crate::widgets::list::ListState;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_observe::view::ReplicaView;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("replicas");
 

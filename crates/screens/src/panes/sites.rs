@@ -15,9 +15,9 @@ use crate::widgets::draw::{draw_lines, framed, plain};
 use epaxos_core::script::topology;
 use epaxos_observe::network::topology::{ClosedForm, Topology};
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Path;
 use epaxos_protocol::round_trips::QuorumOrder;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Path;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

@@ -50,7 +50,7 @@ use epaxos_observe::events::log::instance_of;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 const CONTEXT: KeyContext = KeyContext::Pane("space-time");
 

@@ -17,9 +17,9 @@ use crate::widgets::list::ListState;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::ReplicaView;
-use epaxos_protocol::command;
-use epaxos_protocol::command::{Key, Value};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command;
+use epaxos_protocol::terms::command::{Key, Value};
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The table of keys, with a column for each replica.
 #[derive(Clone, Debug, Default)]

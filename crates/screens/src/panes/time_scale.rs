@@ -18,9 +18,9 @@ use crate::widgets::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::time::Time;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

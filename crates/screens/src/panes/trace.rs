@@ -26,7 +26,7 @@ use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::trace::{TraceLine, TracePart};
 use epaxos_observe::text::count::counted;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("trace");
 

@@ -10,7 +10,7 @@ use crate::panes::logs::column::Column;
 use crate::panes::metrics;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::{ReplicaView, View};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 
 /// Returns the screen or the pane that an action shows, if it has a form without pictures.
 pub(super) fn as_text(action: &Action, cx: &Context) -> Option<Vec<String>> {

@@ -11,7 +11,7 @@ use crate::command::completion::KnownNames;
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::widgets::prompt::editing::{Edit, Editor};
 use epaxos_observe::text::quoting;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// An input line with a history and completion.
 #[derive(Clone, Debug, Default)]

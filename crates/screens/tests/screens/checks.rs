@@ -9,8 +9,8 @@ use epaxos_observe::events::cluster_event::{
     ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
 };
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::time::Time;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::command::ids::Screen;

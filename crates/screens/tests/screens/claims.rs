@@ -8,8 +8,8 @@ use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Message;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Message;
 use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::preview::{announced, last_input};

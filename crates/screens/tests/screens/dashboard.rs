@@ -10,7 +10,7 @@ use std::time::Duration;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use epaxos_observe::network::slow_motion::SlowMotion;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::theme::Theme;

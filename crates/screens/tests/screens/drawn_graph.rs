@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::PaneId;
 use ratatui::buffer::Buffer;

@@ -6,9 +6,9 @@ use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{
     ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
 };
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::command::ids::Screen;
 

@@ -4,9 +4,9 @@
 use epaxos_analysis::explain::explain;
 use epaxos_analysis::explain::question::Question;
 use epaxos_observe::network::conditions::HeldBy;
-use epaxos_protocol::epoch::Epoch;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::epoch::Epoch;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::PaneId;
 

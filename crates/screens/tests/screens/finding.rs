@@ -1,7 +1,7 @@
 //! Schedule searches, `until`, and background jobs. None of them blocks or interrupts the user.
 
 use epaxos_core::timeline::search::SearchOutcome;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::message::MessageKind;
 use epaxos_screens::Task;
 use epaxos_screens::TaskResult;
 use epaxos_screens::app::screen_event::ScreenEvent;

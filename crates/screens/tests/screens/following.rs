@@ -1,6 +1,6 @@
 //! Views follow new steps, unless the user holds them. `now` and actions on the cluster release them.
 
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::command::ids::Screen;
 use epaxos_screens::panes::space_time::SpaceTimePane;

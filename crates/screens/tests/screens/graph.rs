@@ -2,7 +2,7 @@
 
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::view::component_search::{ComponentSearch, MoveKind};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_screens::command::ids::PaneId;
 use proptest::prelude::*;
 

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::PaneId;

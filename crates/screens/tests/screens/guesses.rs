@@ -1,6 +1,6 @@
 //! What a newcomer types and clicks without having read the manual.
 
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::app::Mode;
 use epaxos_screens::app::screen_event::ScreenEvent;

@@ -7,7 +7,7 @@ use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
 use epaxos_observe::view::edges::{EdgeLimits, dependencies, dependents};
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -1,7 +1,7 @@
 //! Effects of keys, clicks and typed commands.
 
 use epaxos_observe::network::filter::Filter;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::PlayerAction;
 use epaxos_screens::app::Mode;

@@ -14,7 +14,7 @@ use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_screens::command::ids::PaneId;
 
 use crate::header::header;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use epaxos_observe::events::cluster_event::StepInput;
-use epaxos_protocol::instance::Path;
+use epaxos_protocol::terms::instance::Path;
 use epaxos_screens::RunKind;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::CourseAction;

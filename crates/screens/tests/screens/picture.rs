@@ -1,6 +1,6 @@
 //! Text versions of a screen for comparisons.
 
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 use epaxos_screens::cells::theme::Theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use epaxos_observe::events::log::proposed_instance;
 use epaxos_observe::view::ReplicaView;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::panes::trace::TracePane;
 use fastrand::Rng;

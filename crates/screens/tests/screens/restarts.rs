@@ -13,10 +13,10 @@ use epaxos_observe::events::cluster_event::{
 };
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::replica::StoredState;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::time::Time;
 use epaxos_screens::action::Action;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::model::effect::UiEffect;

@@ -2,7 +2,7 @@
 
 use epaxos_analysis::explain::proposal;
 use epaxos_observe::events::log::instance_of;
-use epaxos_protocol::message::Message;
+use epaxos_protocol::terms::message::Message;
 use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::panes::space_time::SpaceTimePane;
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::{Path, Phase};
 use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::model::context::Severity;

@@ -141,7 +141,7 @@ fn what_if_changes_a_step_in_a_new_branch() {
     assert!(user.view().total().dropped == 1 && user.cluster.view().total().dropped == 0);
     user.press("$");
     command(&mut user, "what-if #0 change 'put x 2' as other");
-    let store = &user.view().replica(epaxos_protocol::id::ReplicaId(0)).store;
+    let store = &user.view().replica(epaxos_protocol::terms::id::ReplicaId(0)).store;
     assert_eq!(store.get("x").map(|value| &value[..]), Some(&b"2"[..]));
     let screen = command(&mut user, "what-if #0 drop");
     assert!(screen.contains("#0 delivers no message"), "{screen}");

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::view::View;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{ChangeEvent, Event};
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 
 /// An instance at one replica.
 #[derive(Clone)]

@@ -1,6 +1,6 @@
 //! At 80x24, each offer does what it says, each line names its command, and no count hides a part.
 
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::area::inner;
 use epaxos_screens::chrome::offers;

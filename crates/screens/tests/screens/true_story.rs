@@ -8,10 +8,10 @@ use epaxos_core::script::command::ScriptCommand;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::MessageKind;
 use epaxos_screens::command::ids::PaneId;
 use fastrand::Rng;
 

@@ -1,6 +1,6 @@
 //! Timers belong to the player: a wait is visible, and steps lead through it.
 
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::RunKind;
 use epaxos_screens::chrome::outline::Outline;

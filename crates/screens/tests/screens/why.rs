@@ -1,6 +1,6 @@
 //! Why-questions: answers, their clauses, and the links of the clauses.
 
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::command::ids::Screen;
 use epaxos_screens::panes::space_time::SpaceTimePane;

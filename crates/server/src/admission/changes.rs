@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use crate::admission::peers::{Peers, Stream};
-use epaxos_protocol::epoch::Membership;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::epoch::Membership;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 impl Peers {
     /// Records the state of a replica that a change has reached, and the latest endpoints that it knows.

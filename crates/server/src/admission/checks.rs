@@ -1,8 +1,8 @@
 //! Which peers a replica accepts. `docs/admission.md` has the argument.
 
 use crate::admission::peers::{Introduction, Peers};
-use crate::net::handshake::Rejection;
-use crate::net::handshake::place::resembles;
+use crate::net::peers::handshake::Rejection;
+use crate::net::peers::handshake::place::resembles;
 
 impl Peers {
     /// Checks whether a peer has all features, and belongs to the cluster, with its latest data.

@@ -5,9 +5,9 @@
 //! cluster, or makes one after a roll call of all members.
 
 use crate::admission::peers::{Effect, Introduction, Peers};
-use crate::net::handshake::history::Roster;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use crate::net::peers::handshake::history::Roster;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 impl Introduction {
     /// Whether the peer that has given this answer has a data folder and no roster, and so has opened no stream.

@@ -5,11 +5,11 @@ use tonic::{Code, Status};
 
 use crate::admission::peers::{Introduction, NO_FOUNDER, Peers};
 use crate::admission::verdicts::{Objection, Refusal};
-use crate::net::handshake::history::{Footprint, PeerHistory, Roster};
-use crate::net::handshake::{
+use crate::net::peers::handshake::history::{Footprint, PeerHistory, Roster};
+use crate::net::peers::handshake::{
     Hello, HelloError, KNOWN_AS, MOVED, REJECTION, insert, known_as, lacking_features,
 };
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Metadata key: the other members, all of which must have transactions. During a rolling upgrade or a rollback, a
 /// peer of release e264324a would otherwise refuse transactions while a member is down.

@@ -9,7 +9,7 @@
 //! reject only its configuration, the configuration of the peers may be the wrong one; the replica
 //! then continues as long as enough peers accept it.
 //!
-//! The same holds for a replica with an old copy of its data ([`history`](crate::net::handshake::history)). But the word of
+//! The same holds for a replica with an old copy of its data ([`history`](crate::net::peers::handshake::history)). But the word of
 //! a peer counts only if this replica accepts the peer. A stranger rejects every replica of the cluster, and
 //! must not stop them. Its rejection is like one of the configuration: the majority decides.
 //!
@@ -44,13 +44,14 @@ use tonic::metadata::MetadataMap;
 use tracing::warn;
 
 use crate::admission::peers::{Effect, Peers};
-use crate::net::handshake::history::{Footprint, Roster, Starts};
-use crate::net::handshake::{Admitted, AnswerError, Handshake, Hello, LogIncarnation};
-use crate::net::trouble::Trouble;
-use epaxos_protocol::epoch::{self, Membership};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use crate::net::peers::handshake::history::{Footprint, Roster, Starts};
+use crate::net::peers::handshake::{Admitted, AnswerError, Handshake, Hello, LogIncarnation};
+use crate::net::service::trouble::Trouble;
+use epaxos_protocol::terms::epoch;
+use epaxos_protocol::terms::epoch::Membership;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 pub use self::peers::MembershipStatus;
 

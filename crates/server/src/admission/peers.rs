@@ -5,14 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::admission::roll_call::RollCall;
-use crate::net::handshake::history::{Footprint, PeerHistory, Roster, Starts};
-use crate::net::handshake::place::Place;
-use crate::net::handshake::{Hello, LogIncarnation, Rejection};
-use crate::net::trouble::{Trouble, TroubleKind};
-use epaxos_protocol::epoch::{self, Membership};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use crate::net::peers::handshake::history::{Footprint, PeerHistory, Roster, Starts};
+use crate::net::peers::handshake::place::Place;
+use crate::net::peers::handshake::{Hello, LogIncarnation, Rejection};
+use crate::net::service::trouble::{Trouble, TroubleKind};
+use epaxos_protocol::terms::epoch;
+use epaxos_protocol::terms::epoch::Membership;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// Whether the other replicas accept this one.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! The roll call before a new cluster: every member must answer twice.
 
-use crate::net::handshake::LogIncarnation;
-use crate::net::handshake::history::Roster;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use crate::net::peers::handshake::LogIncarnation;
+use crate::net::peers::handshake::history::Roster;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The answers of peers that have no cluster either. Nothing of it is stored, so a peer may still change its folder.
 ///

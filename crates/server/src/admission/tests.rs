@@ -7,9 +7,9 @@ use tonic::Code;
 
 use super::peers::{Peer, PeerRejection, membership_status};
 use super::*;
-use crate::net::handshake::{SUPPORTS, insert};
-use crate::net::trouble::TroubleKind;
-use epaxos_protocol::id::REPLICAS_MAX;
+use crate::net::peers::handshake::{SUPPORTS, insert};
+use crate::net::service::trouble::TroubleKind;
+use epaxos_protocol::terms::id::REPLICAS_MAX;
 
 /// Returns the handshakes of one of five replicas, and the reported sentences.
 fn replica(replica: u8, incarnation: u128) -> (PeerAdmission, Arc<Mutex<Vec<String>>>) {

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::admission::peers::{Effect, Introduction, PeerRejection, Peers, Stream};
-use crate::net::handshake::history::{Footprint, Roster, Starts};
-use crate::net::handshake::{COPY, MOVED, OUTDATED, REMOVED, RESTARTED, Rejection, SECOND};
-use crate::net::trouble::TroubleKind;
-use epaxos_protocol::epoch::{Incarnation, Standing};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::time::Time;
+use crate::net::peers::handshake::history::{Footprint, Roster, Starts};
+use crate::net::peers::handshake::{COPY, MOVED, OUTDATED, REMOVED, RESTARTED, Rejection, SECOND};
+use crate::net::service::trouble::TroubleKind;
+use epaxos_protocol::terms::epoch::{Incarnation, Standing};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::time::Time;
 
 /// Why a caller gets no stream.
 #[derive(Clone, Debug, PartialEq, Eq)]

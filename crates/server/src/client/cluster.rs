@@ -13,9 +13,9 @@ use crate::client::{ClientError, NamedClient};
 use crate::net::client::Answered;
 use crate::security::credentials::Credentials;
 use crate::world;
-use epaxos_protocol::command::{Command, Outcome};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::command::{Command, Outcome};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// A client of all members. It asks for them when a request is slow, and now and then while it is in use.
 #[derive(Debug)]

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::client::{ClientError, NamedClient, RETRY};
 use crate::net::client::{Answered, CallError};
-use epaxos_protocol::command::{Command, Outcome};
+use epaxos_protocol::terms::command::{Command, Outcome};
 
 /// Proposes a command of a named client at `clients[first]`, and at the following replicas whenever
 /// one fails or is slow. Returns the index of the replica that has answered, and its answer. The time

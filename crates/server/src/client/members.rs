@@ -16,12 +16,12 @@ use self::plan::{Target, newcomer_at, not_joining};
 pub use self::words::{silence, state};
 use crate::client::survey::Survey;
 use crate::net::client::CallError;
-use crate::net::handshake::history::Roster;
-use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
+use crate::net::client::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
+use crate::net::peers::handshake::history::Roster;
 use crate::security::credentials::Credentials;
-use epaxos_protocol::epoch::{ChangeRequest, Member, member_list, member_name};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::epoch::{ChangeRequest, Member, member_list, member_name};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The state of one command.
 pub struct Change<'a> {

@@ -19,8 +19,8 @@ pub use self::failover::propose_at_any;
 pub use self::survey::{Survey, find_members};
 use crate::net::client::{Answered, CallError, Connection};
 use crate::security::credentials::Credentials;
-use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The reason why a proposal failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

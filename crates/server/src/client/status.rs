@@ -5,10 +5,10 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use crate::client::survey::Survey;
-use crate::net::diagnostics::{Diagnosis, diagnose};
-use crate::net::health::Health;
+use crate::net::service::diagnostics::{Diagnosis, diagnose};
+use crate::net::service::health::Health;
 use crate::security::credentials::Credentials;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// What the replica at an address says about itself, or why it has not answered.
 pub(crate) type MemberStatus = (String, Result<Diagnosis, String>);

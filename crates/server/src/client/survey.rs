@@ -6,11 +6,11 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
 use crate::net::client::CallError;
-use crate::net::handshake::history::Roster;
-use crate::net::members::{MemberState, MembersError, describe};
+use crate::net::client::members::{MemberState, MembersError, describe};
+use crate::net::peers::handshake::history::Roster;
 use crate::security::credentials::Credentials;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// What the replicas of a cluster say about their members.
 #[derive(Clone, Debug, Default)]

@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-use crate::net::bounds::Usage;
-use crate::net::handshake::Hello;
 use crate::net::listen::Port;
+use crate::net::peers::handshake::Hello;
+use crate::net::service::bounds::Usage;
 use crate::replica::breakpoints::StopSignal;
 use crate::replica::clock::{self, Clock};
 use crate::replica::driver::ControlOperation;
@@ -21,11 +21,11 @@ use crate::replica::stats::ReplicaStats;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::host::HostError;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::epoch::Incarnation;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 use crate::replica::options::{ClusterOptions, StartError, check_address, listen, listen_error};
 use crate::security::credentials::AccessPolicy;

@@ -1,5 +1,9 @@
 //! A client's connection to one replica.
 
+pub mod backup;
+pub mod list_all;
+pub mod members;
+
 use std::error::Error;
 use std::time::Duration;
 
@@ -11,21 +15,22 @@ use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Request, Response, Status};
 use tower::util::MapResponse;
 
-use crate::net::answer_size;
-use crate::net::batching::Batching;
-use crate::net::busy::BUSY;
-use crate::net::deadline::MAY_TAKE_EFFECT;
+use crate::net::formats::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
 use crate::net::limited_list::LimitedList;
-use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
-use crate::net::link::reason;
-use crate::net::liveness::{Dialer, Distance};
-use crate::net::tls::TrustError;
+use crate::net::peers::link::reason;
+use crate::net::peers::liveness::{Dialer, Distance};
+use crate::net::peers::tls::TrustError;
+use crate::net::service::answer_size;
+use crate::net::service::batching::Batching;
+use crate::net::service::busy::BUSY;
+use crate::net::service::deadline::MAY_TAKE_EFFECT;
+use crate::net::service::{heartbeat, next_number};
+use crate::net::wire;
 use crate::net::wire::kv_client::KvClient;
 use crate::net::wire::replica_client::ReplicaClient;
-use crate::net::{heartbeat, next_number, wire};
 use crate::security::credentials::Credentials;
-use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
 use epaxos_protocol::node::WatchUpdate;
+use epaxos_protocol::terms::command::{Client, Command, Operation, Outcome, RequestId};
 
 /// Why a call failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -364,7 +369,7 @@ mod tests {
 
     #[test]
     fn a_busy_replica_has_not_received_a_request_and_a_full_store_rejects_it() {
-        let busy = CallError::from(crate::net::busy::busy("no room".to_owned()));
+        let busy = CallError::from(crate::net::service::busy::busy("no room".to_owned()));
         assert_eq!(busy, CallError::NotConnected("no room".to_owned()));
         let full = CallError::from(Status::resource_exhausted("the store is full"));
         assert_eq!(full, CallError::Rejected("the store is full".to_owned()));

@@ -8,10 +8,10 @@ use prost::bytes::{Buf, BufMut};
 use prost::encoding::{DecodeContext, WireType, message, skip_field};
 use prost::{DecodeError, Message};
 
-use crate::net::limits::BATCH_MAX;
+use crate::net::formats::limits::BATCH_MAX;
 use crate::net::wire;
 use crate::net::wire::operation::Kind;
-use epaxos_protocol::command::{InvalidTransaction, TRANSACTION_PARTS_MAX};
+use epaxos_protocol::terms::command::{InvalidTransaction, TRANSACTION_PARTS_MAX};
 
 /// The message `ProposeBatchRequest` of `replica.proto`.
 pub(super) type Proposals = LimitedList<wire::ProposeRequest>;

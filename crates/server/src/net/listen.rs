@@ -12,8 +12,8 @@ use socket2::SockRef;
 use tokio::net::lookup_host;
 use tokio::time::timeout;
 
-use crate::net::liveness::{Distance, WatchedListener};
-use crate::net::own_process::{PrivateAddress, PrivateListener};
+use crate::net::peers::liveness::{Distance, WatchedListener};
+use crate::net::service::own_process::{PrivateAddress, PrivateListener};
 use crate::world::{self, Listener};
 
 /// A port that this process has taken, and does not serve yet.

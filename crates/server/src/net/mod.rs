@@ -5,48 +5,16 @@
 //! (`link`). Messages that arrive on the streams of other replicas, and requests of clients, go
 //! to the replica's single input queue ([`server`]). This module makes no protocol decisions.
 
-mod access;
-mod answer_size;
-pub mod backup;
-pub mod backup_file;
-pub(crate) mod batching;
-pub mod bounds;
-mod bulk;
-mod busy;
-pub mod bytes;
-pub(crate) mod claims;
 pub mod client;
 mod codec;
-mod conformance;
-pub mod convert;
-mod deadline;
-pub mod diagnostics;
-pub mod echo;
-mod flag;
-mod framing;
-pub mod handshake;
-pub mod health;
-mod heartbeat;
-pub(crate) mod http;
-mod invalid_message;
+pub mod formats;
 mod limited_list;
-pub mod limits;
-pub(crate) mod link;
-pub mod list_all;
 pub mod listen;
-pub mod liveness;
-pub mod members;
 pub(crate) mod monitor;
-pub(crate) mod next_number;
-mod own_process;
-pub(crate) mod pulse;
-pub(crate) mod reachability;
+pub mod peers;
 pub mod reserved_port;
 pub mod server;
-pub(crate) mod stored;
-pub(crate) mod throttle;
-mod tls;
-pub(crate) mod trouble;
+pub mod service;
 
 /// The code that `build.rs` generates from `proto/`.
 mod wire {

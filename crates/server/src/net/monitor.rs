@@ -12,12 +12,12 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Request, Response, Status, Streaming};
 
-use crate::net::bounds::calls::AdmittedCall;
 use crate::net::client::CallError;
-use crate::net::diagnostics::{Diagnosis, Figures};
-use crate::net::health::Health;
-use crate::net::liveness::{Dialer, Distance};
-use crate::net::members::{MemberState, MembersError};
+use crate::net::client::members::{MemberState, MembersError};
+use crate::net::peers::liveness::{Dialer, Distance};
+use crate::net::service::bounds::calls::AdmittedCall;
+use crate::net::service::diagnostics::{Diagnosis, Figures};
+use crate::net::service::health::Health;
 use crate::net::wire::attach_request::Request as Content;
 use crate::net::wire::diagnostics_server::Diagnostics;
 use crate::net::wire::monitor_client::MonitorClient;
@@ -26,11 +26,11 @@ use crate::net::wire::status_response::Trouble;
 use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
 use crate::world;
-use epaxos_protocol::command::{Page, RequestId};
-use epaxos_protocol::epoch::ChangeRequest;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::replica::{CopyOrder, ListOrder};
+use epaxos_protocol::terms::command::{Page, RequestId};
+use epaxos_protocol::terms::epoch::ChangeRequest;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::SnapshotContent;
 
 /// The introduction of a monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]

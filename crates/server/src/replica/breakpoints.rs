@@ -14,7 +14,7 @@ use epaxos_observe::events::cluster_event::Step;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::view::breakpoint::is_met;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::kv::Store;
+use epaxos_protocol::store::kv::Store;
 
 /// The shared signal that stops all replicas of a cluster at a breakpoint. Replicas read it before
 /// every delivery, but only while breakpoints exist.

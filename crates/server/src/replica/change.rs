@@ -4,17 +4,19 @@ use futures::future::join_all;
 use tokio::sync::mpsc;
 
 use crate::net::client::CallError;
-use crate::net::handshake::place::resembles;
-use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, describe, is_dialable};
-use crate::net::trouble::TroubleKind;
+use crate::net::client::members::{
+    ANSWER_TIMEOUT, MemberState, MembersError, describe, is_dialable,
+};
+use crate::net::peers::handshake::place::resembles;
+use crate::net::service::trouble::TroubleKind;
 use crate::replica::driver::{ControlOperation, UserOperation};
 use crate::replica::handle::ReplicaHandle;
 use epaxos_observe::control::error::ControlError;
-use epaxos_protocol::epoch::{ChangeRequest, Member};
 use epaxos_protocol::feasibility::Refusal;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Options;
+use epaxos_protocol::terms::epoch::{ChangeRequest, Member};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 impl ReplicaHandle {
     /// Returns what the replica says about its members.

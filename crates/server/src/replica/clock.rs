@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use epaxos_observe::network::slow_motion::SlowMotion;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 
 /// A clock that can be stopped, slowed and set forward.
 #[derive(Clone, Debug)]

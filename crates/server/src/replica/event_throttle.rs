@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use epaxos_observe::control::backlog::Backlog;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Step};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The receiver of the events of a cluster.
 #[derive(Clone, Debug)]
@@ -241,7 +241,7 @@ const BUSY_STEPS: u64 = 100;
 mod tests {
     use super::*;
     use epaxos_observe::events::cluster_event::StepInput;
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::terms::time::Time;
 
     impl EventThrottle {
         /// Reports a step without a `before` callback. Returns whether the reports stop now.

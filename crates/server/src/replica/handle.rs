@@ -10,11 +10,11 @@ use tokio::sync::oneshot;
 use tokio::sync::watch;
 
 use crate::admission::PeerAdmission;
-use crate::net::bounds::{Bounds, Limits};
-use crate::net::diagnostics::{Diagnosis, Figures};
-use crate::net::health::Health;
-use crate::net::link::LossReporter;
+use crate::net::peers::link::LossReporter;
 use crate::net::server::Incoming;
+use crate::net::service::bounds::{Bounds, Limits};
+use crate::net::service::diagnostics::{Diagnosis, Figures};
+use crate::net::service::health::Health;
 use crate::replica::driver::{ControlOperation, ControlRequest};
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::metrics::ReplicaMetrics;
@@ -25,8 +25,8 @@ use crate::security::credentials::Credentials;
 use crate::security::expiry::Expiry;
 use crate::version;
 use epaxos_observe::control::error::ControlError;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Access to a running replica from outside its event loop.
 #[derive(Clone, Debug)]
@@ -241,22 +241,22 @@ mod tests {
 
     use super::*;
     use crate::admission::RejectionReporter;
-    use crate::net::convert::MessageCodec;
-    use crate::net::handshake::{Hello, LogIncarnation};
-    use crate::net::link::PeerLink;
-    use crate::net::liveness::Distance;
+    use crate::net::formats::convert::MessageCodec;
+    use crate::net::peers::handshake::{Hello, LogIncarnation};
+    use crate::net::peers::link::PeerLink;
+    use crate::net::peers::liveness::Distance;
     use crate::replica::clock;
     use crate::replica::clock::Clock;
     use crate::replica::driver::UserOperation;
     use crate::replica::driver::{Driver, DriverConfig};
     use crate::replica::launch::supervise;
     use epaxos_observe::network::conditions::NetworkConditions;
-    use epaxos_protocol::attributes::Attributes;
-    use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
     use epaxos_protocol::host::HostError;
-    use epaxos_protocol::id::{Ballot, InstanceId};
-    use epaxos_protocol::message::{Envelope, Message, PreAccept};
     use epaxos_protocol::replica::Options;
+    use epaxos_protocol::terms::attributes::Attributes;
+    use epaxos_protocol::terms::command::{Command, Operation, Payload, RequestId};
+    use epaxos_protocol::terms::id::{Ballot, InstanceId};
+    use epaxos_protocol::terms::message::{Envelope, Message, PreAccept};
 
     /// Returns replica R0 of three, whose links lead nowhere. It panics when it receives the key
     /// `trap`.

@@ -8,18 +8,18 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
 use crate::admission::PeerAdmission;
-use crate::net::convert::MessageCodec;
-use crate::net::link::{LinkWriter, LossReporter, PeerLink};
-use crate::net::liveness::Distance;
-use crate::net::reachability::Contact;
+use crate::net::formats::convert::MessageCodec;
+use crate::net::peers::link::{LinkWriter, LossReporter, PeerLink};
+use crate::net::peers::liveness::Distance;
+use crate::net::peers::reachability::Contact;
 use crate::replica::locator::Locator;
 use crate::security::credentials::Credentials;
 use crate::world;
-use epaxos_protocol::epoch::{Epoch, Incarnation, Member};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::epoch::{Epoch, Incarnation, Member};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The endpoints in the configuration of a process. Clones share them.
 #[derive(Clone, Debug)]

@@ -10,12 +10,12 @@ use futures::FutureExt;
 use futures::future::RemoteHandle;
 use tokio::time::sleep;
 
-use crate::net::handshake::history::Roster;
-use crate::net::members::describe;
+use crate::net::client::members::describe;
+use crate::net::peers::handshake::history::Roster;
 use crate::security::credentials::Credentials;
 use crate::world;
-use epaxos_protocol::epoch::Member;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::epoch::Member;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 
 /// A member as an epoch lists it, and the address at which it has answered.
 type Found = (Member, String);

@@ -12,14 +12,14 @@ use prometheus_client::encoding::{DescriptorEncoder, NoLabelSet};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 
-use crate::net::bounds::Usage;
-use crate::net::health::Health;
+use crate::net::service::bounds::Usage;
+use crate::net::service::health::Health;
 use crate::replica::quota::QuotaStatus;
 use crate::replica::stats::{PathLatencies, ReplicaStats};
 use crate::replica::status::ReplicaStatus;
 use crate::security::expiry::Expiry;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Path;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Path;
 
 pub(super) use prometheus_client::encoding::prometheus_text::CONTENT_TYPE;
 

@@ -1,14 +1,14 @@
-//! What a replica concludes from the [pulses](crate::net::pulse) of its peers.
+//! What a replica concludes from the [pulses](crate::net::peers::pulse) of its peers.
 //!
 //! A link shows only whether one peer answers. The pulses also show whether that peer can answer a vote, whether
 //! a silent one is only cut off from here, and whether a decision has been lost on its way.
 //!
 //! All of this counts rounds, and not time: if this process was stopped itself, its peers are not to blame.
 
-use crate::net::pulse::{Pulse, Role};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use crate::net::peers::pulse::{Pulse, Role};
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// What one replica knows about the others.
 #[derive(Debug, Default)]

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::admission::RejectionReporter;
-use crate::net::bounds::Limits;
-use crate::net::handshake::LogIncarnation;
 use crate::net::listen::{ListenAddress, Port};
+use crate::net::peers::handshake::LogIncarnation;
+use crate::net::service::bounds::Limits;
 use crate::replica::memory::default_quota;
 use crate::security::credentials::{AccessPolicy, Credentials};
 use crate::security::identity::PeerIdentity;
@@ -19,16 +19,16 @@ use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::network::links::Delay;
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::command::Key;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::replica::{HOLD_AFTER, Options as ReplicaOptions, ReplyOn, Timeouts};
-use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::removed::RemovedRule;
-use epaxos_protocol::thresholds::Thresholds;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
+use epaxos_protocol::util::thresholds::Thresholds;
 
 /// The options of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -34,8 +34,8 @@ use tracing_subscriber::registry::LookupSpan;
 
 use crate::replica::handle::ReplicaHandle;
 use crate::replica::metrics::{LatencyBuckets, Metric, MetricValues};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Path;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Path;
 
 /// A connection to a collector.
 #[derive(Clone, Debug)]

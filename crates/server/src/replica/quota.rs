@@ -6,15 +6,15 @@ use std::iter::Sum;
 
 use tracing::warn;
 
-use crate::net::convert::ClientRequest;
+use crate::net::formats::convert::ClientRequest;
 use crate::net::server::PendingRequest;
-use crate::net::throttle::Throttle;
+use crate::net::service::throttle::Throttle;
 use crate::replica::neighbours::count;
-use epaxos_protocol::command::{Command, Condition, Operation, Value};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::Grouping;
 use epaxos_protocol::replica::{Replica, record_growth_max};
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Command, Condition, Operation, Value};
 
 /// Refuses the writes that would let the store grow beyond its limit.
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 
 #[derive(Debug, Default)]
 pub(super) struct SendWindow {

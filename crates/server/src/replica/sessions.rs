@@ -12,9 +12,9 @@ use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 use tracing::info;
 
-use crate::net::diagnostics::Diagnosis;
-use crate::net::members::{MemberState, MembersError};
+use crate::net::client::members::{MemberState, MembersError};
 use crate::net::monitor::{MonitorHello, MonitorHost, MonitorStream};
+use crate::net::service::diagnostics::Diagnosis;
 use crate::replica::driver::{ControlOperation, MonitorAction, UserOperation};
 use crate::replica::event_throttle::{EXCERPT_BYTES, Subscriber, WHOLE_BYTES};
 use crate::replica::handle::ReplicaHandle;
@@ -24,13 +24,13 @@ use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_observe::events::encoding::decode;
-use epaxos_protocol::command::shown;
-use epaxos_protocol::command::{Page, RequestId};
-use epaxos_protocol::epoch::{ChangeRequest, Membership};
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::replica::{CopyOrder, ListOrder};
+use epaxos_protocol::terms::command::shown;
+use epaxos_protocol::terms::command::{Page, RequestId};
+use epaxos_protocol::terms::epoch::{ChangeRequest, Membership};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::message::SnapshotContent;
 
 /// Serves the monitors of one replica.
 #[derive(Clone)]
@@ -318,8 +318,8 @@ mod tests {
     use super::*;
     use epaxos_core::timeline::digest::Digests;
     use epaxos_observe::events::cluster_event::{Step, StepInput};
-    use epaxos_protocol::snapshot::InstalledState;
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::state::snapshot::InstalledState;
+    use epaxos_protocol::terms::time::Time;
 
     /// The digest stays the same, so a recording that has all parts of the snapshot still replays.
     #[test]

@@ -2,8 +2,8 @@
 //!
 //! With a data folder, the replica continues from its stored state after a restart. Otherwise it keeps
 //! its state in memory. After a restart it has then lost its votes, and replicas that have met it before
-//! reject it ([`handshake`](crate::net::handshake)). It returns as a new member, with
-//! [`ClusterOptions::join`] and a [change](crate::net::members::change).
+//! reject it ([`handshake`](crate::net::peers::handshake)). It returns as a new member, with
+//! [`ClusterOptions::join`] and a [change](crate::net::client::members::change).
 
 use std::io;
 use std::net::SocketAddr;
@@ -15,11 +15,11 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use crate::admission::MembershipStatus;
-use crate::net::bounds::Usage;
-use crate::net::health::Health;
-use crate::net::http::{HttpPage, HttpPages, PLAIN_TEXT, serve_http};
 use crate::net::listen::{ListenAddress, Port, has_network_name};
-use crate::net::liveness::Distance;
+use crate::net::peers::liveness::Distance;
+use crate::net::service::bounds::Usage;
+use crate::net::service::health::Health;
+use crate::net::service::http::{HttpPage, HttpPages, PLAIN_TEXT, serve_http};
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::handle::ReplicaHandle;
 use crate::replica::launch::{ClusterContext, stored_endpoints};
@@ -30,7 +30,7 @@ use crate::replica::otlp::OtlpExporter;
 use crate::replica::tasks::Tasks;
 use crate::security::credentials::Credentials;
 use crate::storage::replica_storage::{ReplicaStorage, replica_folder};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A running replica.
 #[derive(Debug)]

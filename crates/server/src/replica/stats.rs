@@ -6,8 +6,8 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 
 use epaxos_protocol::event::Reply;
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::{Envelope, Message};
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::{Envelope, Message};
 
 /// The statistics of one replica since its start, or the sum for several replicas.
 #[derive(Clone, Debug)]

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use crate::net::health::Health;
-use crate::net::pulse::LastPulse;
+use crate::net::peers::pulse::LastPulse;
+use crate::net::service::health::Health;
 use crate::replica::quota::QuotaStatus;
 use crate::replica::stats::ReplicaStats;
 use crate::replica::storage_stats::StorageStats;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::log_size::LogSize;
+use epaxos_protocol::state::log_size::LogSize;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The state of a replica at one moment.
 #[derive(Clone, Debug)]

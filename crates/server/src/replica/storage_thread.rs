@@ -14,16 +14,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::mpsc;
 use tracing::error;
 
-use crate::net::handshake::history::Starts;
+use crate::net::peers::handshake::history::Starts;
 use crate::replica::storage_stats::{StorageCounters, StorageStats};
 use crate::replica::storage_writer::{StorageWriter, Stored};
 use crate::storage::error::StorageCause;
 use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChanges};
 use crate::world::{self, Thread};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::JournalEntry;
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, Replica, StoredState};
+use epaxos_protocol::state::journal::JournalEntry;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A handle to the thread. Dropping it stores the entries that the thread has received, and closes
 /// the file.

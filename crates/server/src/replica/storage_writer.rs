@@ -10,8 +10,8 @@ use crate::replica::storage_stats::StorageCounters;
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChanges};
 use crate::world::{self, Thread};
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
+use epaxos_protocol::store::kv::Store;
 
 /// The result of a write: the number of entries on the disk since the start, or the reason why the
 /// replica can store nothing more.

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use crate::replica::event_throttle::{EventThrottle, Subscriber};
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Step};
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 /// The subscribers of one replica.
 #[derive(Debug, Default)]

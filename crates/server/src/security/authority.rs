@@ -130,7 +130,7 @@ const CLOCK_DIFFERENCE: Duration = Duration::from_hours(1);
 mod tests {
     use super::*;
     use crate::security::credentials::{Credentials, CredentialsError};
-    use epaxos_protocol::id::ReplicaId;
+    use epaxos_protocol::terms::id::ReplicaId;
 
     const YEAR: Duration = Duration::from_hours(365 * 24);
 

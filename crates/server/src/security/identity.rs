@@ -7,7 +7,7 @@ use tokio_rustls::rustls::CommonState;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use webpki::EndEntityCert;
 
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The owner of a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,19 +2,19 @@
 
 use prost::Message;
 
-use crate::net::stored::{encode_value, encode_writes};
+use crate::net::formats::stored::{encode_value, encode_writes};
 use crate::storage::contents::{from_count, from_values, from_writes};
 use crate::storage::error::StorageCause;
 use crate::storage::format::{from_instance, from_progress, to_instance, to_progress};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::record_file::RecordFile;
 use crate::storage::v1;
-use epaxos_protocol::command::{Key, Value};
-use epaxos_protocol::durable::Durable;
-use epaxos_protocol::journal::{LogProgress, StoredContents};
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{DurableStore, Options, StoredState};
-use epaxos_protocol::stored_writes::StoredWrites;
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::state::journal::{LogProgress, StoredContents};
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Key, Value};
+use epaxos_protocol::terms::stored_writes::StoredWrites;
 
 /// Writes a checkpoint over the old contents of a file. Returns the number of its parts, which are
 /// then on the disk. Stops with an error if `is_cancelled` returns true.

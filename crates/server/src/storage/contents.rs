@@ -1,12 +1,12 @@
 //! Converts the contents of a key-value store to the messages of the storage format, and back.
 
-use crate::net::stored::{decode_value, decode_writes, encode_value, encode_writes};
+use crate::net::formats::stored::{decode_value, decode_writes, encode_value, encode_writes};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::v1;
-use epaxos_protocol::command::{Key, Value};
-use epaxos_protocol::journal::StoredContents;
-use epaxos_protocol::stored_writes::StoredWrites;
-use epaxos_protocol::validity::COUNT_MAX;
+use epaxos_protocol::state::journal::StoredContents;
+use epaxos_protocol::state::validity::COUNT_MAX;
+use epaxos_protocol::terms::command::{Key, Value};
+use epaxos_protocol::terms::stored_writes::StoredWrites;
 
 /// Converts the contents of a store.
 pub(crate) fn to_contents(contents: &StoredContents) -> v1::StoreContents {

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use crate::storage::invalid_part::InvalidPart;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::JournalError;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// An error of the storage. Each one names the folder of the replica.
 #[derive(Debug, thiserror::Error)]

@@ -12,7 +12,7 @@ use crate::storage::private;
 use crate::storage::record_file::HEAD_BYTES;
 use crate::world;
 use crate::world::medium::Medium;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 
 /// The names of the files: first those of the journal, then those of the checkpoints.
 pub(super) const FILES: [&str; 4] = ["journal-0", "journal-1", "checkpoint-0", "checkpoint-1"];

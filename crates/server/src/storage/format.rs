@@ -2,16 +2,18 @@
 
 use std::sync::Arc;
 
-use crate::net::stored::{decode_commands, decode_membership, encode_commands, encode_membership};
+use crate::net::formats::stored::{
+    decode_commands, decode_membership, encode_commands, encode_membership,
+};
 use crate::storage::contents::{from_contents, from_count, to_contents};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::v1;
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::durable::Durable;
-use epaxos_protocol::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::instance::{Instance, Path, Phase, Proposal};
-use epaxos_protocol::journal::{ChangedInstance, JournalEntry, LogProgress};
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::state::journal::{ChangedInstance, JournalEntry, LogProgress};
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::instance::{Instance, Path, Phase, Proposal};
 
 /// Converts an entry to one for each of its epochs. They belong in one record.
 pub(super) fn to_entries(entry: &JournalEntry) -> impl Iterator<Item = v1::JournalEntry> {

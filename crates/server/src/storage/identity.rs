@@ -1,6 +1,6 @@
 //! The owner of the files of a replica.
 
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The owner of the files of a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,15 +3,15 @@
 
 use prost::Message;
 
-use crate::net::stored::{encode_value, encode_writes};
+use crate::net::formats::stored::{encode_value, encode_writes};
 use crate::storage::checkpoint::{PART_BYTES, ValueFilter};
 use crate::storage::error::StorageCause;
 use crate::storage::format::{from_entry, to_entry, to_instance};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::journal::{Journal, JournalPart};
 use crate::storage::v1;
-use epaxos_protocol::durable::Durable;
-use epaxos_protocol::journal::{JournalEntry, StoredContents};
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::state::journal::{JournalEntry, StoredContents};
 
 const INVALID: InvalidPart = InvalidPart("a part of a snapshot");
 

@@ -2,7 +2,7 @@
 //! process continues.
 //!
 //! The checkpoint is the complete state of the replica at some time, and the [`journal`] contains
-//! all [changes](epaxos_protocol::journal) since then. To load the state, the storage reads the
+//! all [changes](epaxos_protocol::state::journal) since then. To load the state, the storage reads the
 //! checkpoint and applies the journal. For a new checkpoint, it merges the changes of the journal
 //! into the last one, unless the caller has a copy of the state.
 //!

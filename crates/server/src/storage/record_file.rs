@@ -34,8 +34,8 @@ use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::v1;
 use crate::world::medium::Medium;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
-use epaxos_protocol::validity::COUNT_MAX;
+use epaxos_protocol::state::validity::COUNT_MAX;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// A file of records. Clones refer to the same file.
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tracing::info;
 
-use crate::net::handshake::history::Starts;
+use crate::net::peers::handshake::history::Starts;
 use crate::storage::error::{FORMAT_VERSION, StorageCause, StorageError};
 use crate::storage::folder::{self, FILES, Media};
 use crate::storage::format::{from_replica, to_entries};
@@ -17,11 +17,11 @@ use crate::storage::record_file::RecordFile;
 use crate::storage::state_files::{StateBase, StateFiles};
 use crate::storage::{checkpoint, installation, v1};
 use crate::world::medium::Medium;
-use epaxos_protocol::epoch::{Incarnation, Membership};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::JournalEntry;
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
+use epaxos_protocol::state::journal::JournalEntry;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::epoch::{Incarnation, Membership};
+use epaxos_protocol::terms::id::ReplicaId;
 
 pub use crate::storage::folder::{has_data, replica_folder, replica_folders};
 

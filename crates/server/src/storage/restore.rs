@@ -6,8 +6,8 @@
 use std::path::Path;
 use std::{fs, io};
 
-use crate::net::backup_file::BackupItem;
-use crate::net::handshake::history::Starts;
+use crate::net::formats::backup_file::BackupItem;
+use crate::net::peers::handshake::history::Starts;
 use crate::storage::checkpoint::{self, CheckpointWriter};
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::folder::{

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::net::stored::decode_commands;
+use crate::net::formats::stored::decode_commands;
 use crate::storage::checkpoint::{self, ValueFilter};
 use crate::storage::contents::from_values;
 use crate::storage::error::StorageCause;
@@ -14,12 +14,12 @@ use crate::storage::invalid_part::InvalidPart;
 use crate::storage::journal::JournalPart;
 use crate::storage::record_file::RecordFile;
 use crate::storage::v1;
-use epaxos_protocol::command::{Key, Value};
-use epaxos_protocol::epoch::Membership;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::replica::{Options, StoredState};
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Key, Value};
+use epaxos_protocol::terms::epoch::Membership;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::Quorums;
 
 /// The files that contain a state.
 #[derive(Debug)]

@@ -8,11 +8,11 @@ use serde_json::{Value, json};
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
-use epaxos_protocol::epoch::{Membership, Standing, member_name};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::epoch::{Membership, Standing, member_name};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// What the folder of a replica contains.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,21 +2,21 @@
 
 use std::path::Path;
 
-use crate::net::handshake::LogIncarnation;
-use crate::net::handshake::history::Roster;
+use crate::net::peers::handshake::LogIncarnation;
+use crate::net::peers::handshake::history::Roster;
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
 use crate::storage::reunion::Reunion;
-use epaxos_protocol::command::{Payload, StateMachine};
-use epaxos_protocol::epoch::{Incarnation, Standing};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::journal::StoredContents;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Options, Replica};
+use epaxos_protocol::state::journal::StoredContents;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Payload, StateMachine};
+use epaxos_protocol::terms::epoch::{Incarnation, Standing};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The verified folder of a stopped replica. No replica can start with it while this exists.
 #[derive(Debug)]

@@ -7,8 +7,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use epaxos_server::net::bounds::Limits;
-use epaxos_server::net::handshake::Hello;
+use epaxos_server::net::peers::handshake::Hello;
+use epaxos_server::net::service::bounds::Limits;
 use futures::{FutureExt, StreamExt, stream};
 use http_body::{Body, Frame};
 use prost::Message as _;

@@ -12,8 +12,8 @@ mod test_cluster;
 
 use std::time::Duration;
 
-use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::handshake::Hello;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::peers::handshake::Hello;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};

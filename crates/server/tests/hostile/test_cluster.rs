@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterEvent, StepInput};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;
-use epaxos_server::net::bounds::{Limits, Usage};
-use epaxos_server::net::handshake::Hello;
+use epaxos_server::net::peers::handshake::Hello;
+use epaxos_server::net::service::bounds::{Limits, Usage};
 use tokio::sync::{Mutex as AsyncMutex, MutexGuard, mpsc};
 use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};

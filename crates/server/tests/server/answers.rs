@@ -4,8 +4,8 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::time::Duration;
 
-use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::net::client::Connection;

@@ -8,8 +8,8 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::events::encoding::encode;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 

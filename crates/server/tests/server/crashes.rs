@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_protocol::command::{Operation, Outcome};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Operation, Outcome};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::client::NamedClient;
 use epaxos_server::live::embedded::EmbeddedCluster;

@@ -8,7 +8,7 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::metrics::counters::Counters;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 

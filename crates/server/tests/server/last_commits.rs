@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::net::client::Connection;
 use epaxos_server::replica::driver::ControlOperation;

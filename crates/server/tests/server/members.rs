@@ -5,7 +5,7 @@ use std::net::{TcpListener, TcpStream};
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::storage::replica_storage::replica_folder;

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::command::{Command, Key, Operation, Outcome, RequestId, StateMachine, Value};
 use epaxos_protocol::event::{Event, Reply};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Input, Options, Output, REMEMBERED_WRITES, Replica, ReplyOn};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{
+    Command, Key, Operation, Outcome, RequestId, StateMachine, Value,
+};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 use epaxos_server::ClusterOptions;
 use epaxos_server::client::NamedClient;
 use tonic::Code;

@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{Options, Replica, StoredState};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::replica::storage_thread::StorageThread;
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges, replica_folder};

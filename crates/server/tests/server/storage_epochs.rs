@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Member};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::JournalEntry;
+use epaxos_protocol::host::step::StepInput;
 use epaxos_protocol::replica::Options;
-use epaxos_protocol::step::StepInput;
+use epaxos_protocol::state::journal::JournalEntry;
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation, Member};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::storage::error::StorageError;
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};

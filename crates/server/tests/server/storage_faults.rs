@@ -5,7 +5,7 @@
 //! A replica continues from its files. They must therefore contain every change that the storage has
 //! confirmed. Of the last unconfirmed changes, they contain either all or none.
 
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::storage::replica_storage::StorageChanges;
 use fastrand::Rng;
 

@@ -1,9 +1,9 @@
 //! A large store on its way to the disk and back: it needs little memory, and survives every crash.
 
-use epaxos_protocol::command::{Key, Value};
-use epaxos_protocol::journal::JournalEntry;
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
+use epaxos_protocol::state::journal::JournalEntry;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Key, Value};
 use epaxos_server::storage::format::to_entry;
 use epaxos_server::storage::journal::Journal;
 use epaxos_server::storage::record_file::RecordFile;

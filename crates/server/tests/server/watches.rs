@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use epaxos_protocol::command::{Command, Operation, RequestId, Transaction};
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::node::WATCHES_MAX;
+use epaxos_protocol::terms::command::{Command, Operation, RequestId, Transaction};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::net::client::Connection;

@@ -1,7 +1,7 @@
 //! Changes of the members and of their addresses, with one fault each.
 
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 use tokio::time::sleep;
 
 use crate::cluster::{Machine, Origin, default_options};

@@ -6,16 +6,16 @@ use std::time::Duration;
 
 use epaxos_analysis::check::client_history::{ClientCall, ClientHistory};
 use epaxos_analysis::check::linearization::{Call, OrderVerdict};
-use epaxos_protocol::command::{
+use epaxos_protocol::node::WatchUpdate;
+use epaxos_protocol::terms::command::{
     Command, Key, Listing, Operation, Outcome, Page, RequestId, Transaction, Value,
 };
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::node::WatchUpdate;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::client::list_all::list_all;
 use epaxos_server::net::client::{CallError, Connection, WatchConnection};
-use epaxos_server::net::diagnostics::diagnose;
-use epaxos_server::net::health::Health;
-use epaxos_server::net::limits::{BATCH_BYTES_MAX, BATCH_MAX};
-use epaxos_server::net::list_all::list_all;
+use epaxos_server::net::formats::limits::{BATCH_BYTES_MAX, BATCH_MAX};
+use epaxos_server::net::service::diagnostics::diagnose;
+use epaxos_server::net::service::health::Health;
 use epaxos_server::{ClientError, ClusterClient};
 use fastrand::Rng;
 use futures::StreamExt;

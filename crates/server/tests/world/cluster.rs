@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::ClusterEvent;
-use epaxos_protocol::command::RequestId;
-use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::step::{Effect, Step, StepInput};
+use epaxos_protocol::host::step::{Effect, Step, StepInput};
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::epoch::Membership;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
 use epaxos_server::admission::MembershipStatus;
 use epaxos_server::replica::event_throttle::Subscriber;
 use epaxos_server::replica::standalone::endpoints_in_place_of;

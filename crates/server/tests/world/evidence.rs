@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_protocol::command::Command;
 use epaxos_protocol::event::{Event, Reason};
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::step::{Effect, Step};
+use epaxos_protocol::host::step::{Effect, Step};
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::message::MessageKind;
 use tokio::time::Instant;
 
 use crate::network::Host;

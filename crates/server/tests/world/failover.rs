@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::{Message, MessageKind, Recover};
-use epaxos_protocol::retention::Retention;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::node::NodeRules;
-use epaxos_server::net::limits::{BATCH_BYTES_MAX, BATCH_MAX};
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::{Message, MessageKind, Recover};
+use epaxos_server::net::formats::limits::{BATCH_BYTES_MAX, BATCH_MAX};
 use epaxos_server::{ClusterClient, ClusterOptions};
 use tokio::time::{sleep, timeout};
 

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use tokio::time::{sleep, timeout};

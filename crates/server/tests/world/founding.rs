@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::handshake::history::Starts;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::peers::handshake::history::Starts;
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use fastrand::Rng;

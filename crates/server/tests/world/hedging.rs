@@ -5,7 +5,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_protocol::command::{Command, Operation, RequestId};
+use epaxos_protocol::terms::command::{Command, Operation, RequestId};
 use epaxos_server::client::{NamedClient, propose_at_any};
 use futures::future::RemoteHandle;
 use futures::{StreamExt, stream};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::command::{Listing, Operation, Outcome};
+use epaxos_protocol::terms::command::{Listing, Operation, Outcome};
 use epaxos_server::net::client::WatchConnection;
 use epaxos_server::{ClusterOptions, Limits};
 use futures::future::join_all;

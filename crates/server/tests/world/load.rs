@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_protocol::command::{Operation, Value};
+use epaxos_protocol::terms::command::{Operation, Value};
 use futures::{StreamExt, stream};
 use tokio::time::{Instant, sleep_until, timeout};
 

@@ -11,12 +11,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_protocol::command::{Listing, Operation};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::node::NodeRules;
+use epaxos_protocol::terms::command::{Listing, Operation};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 use epaxos_server::ClusterOptions;
 use epaxos_server::client::propose_at_any;
 use epaxos_server::net::client::CallError;

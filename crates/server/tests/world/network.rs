@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
-use epaxos_server::net::liveness::USER_TIMEOUT;
+use epaxos_server::net::peers::liveness::USER_TIMEOUT;
 use epaxos_server::world::{Listener, Socket};
 use prost::bytes::{Buf, Bytes};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};

@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_protocol::epoch::{Incarnation, Member};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::epoch::{Incarnation, Member};
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::client::members::{Change, Goal};
 use epaxos_server::client::status::ask_members;
-use epaxos_server::net::health::Health;
+use epaxos_server::net::service::health::Health;
 use futures::FutureExt;
 use tokio::sync::oneshot;
 

@@ -8,10 +8,10 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::node::NodeRules;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::message::MessageKind;
 use epaxos_server::ClusterOptions;
 use fastrand::Rng;
 use futures::future::RemoteHandle;

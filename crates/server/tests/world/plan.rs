@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
-use epaxos_protocol::thresholds::{Threshold, Thresholds};
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::util::thresholds::{Threshold, Thresholds};
 use epaxos_server::{ClusterOptions, Limits};
 use fastrand::Rng;
 

@@ -1,7 +1,7 @@
 //! A replica that cannot serve says so, and closes what nobody uses.
 
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 use epaxos_server::Limits;
 use futures::FutureExt;
 use futures::future::join_all;

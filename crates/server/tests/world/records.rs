@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::command::{Command, Operation, Outcome, RequestId, Transaction};
-use epaxos_protocol::thresholds::Thresholds;
+use epaxos_protocol::terms::command::{Command, Operation, Outcome, RequestId, Transaction};
+use epaxos_protocol::util::thresholds::Thresholds;
 use epaxos_server::net::client::CallError;
 use epaxos_server::{ClientError, ClusterClient, ClusterOptions};
 use tokio::time::sleep;

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use epaxos_protocol::epoch::{Member, Membership, Standing};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::handshake::place::resembles;
+use epaxos_protocol::terms::epoch::{Member, Membership, Standing};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::peers::handshake::place::resembles;
 
 use crate::cluster::{Cluster, Machine, Origin};
 use crate::network::{Host, address};

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::epoch::{Membership, Standing};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::backup::take_backup;
-use epaxos_server::net::backup_file::{BackupItem, BackupReader};
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::epoch::{Membership, Standing};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_server::net::client::backup::take_backup;
+use epaxos_server::net::formats::backup_file::{BackupItem, BackupReader};
 use futures::TryStreamExt;
 use futures::future::{Either, RemoteHandle, join_all, select};
 use tokio::time::{Instant, sleep, timeout};

@@ -1,6 +1,6 @@
 use super::*;
 use crate::check::linearization::verdict;
-use epaxos_protocol::command::Operation;
+use epaxos_protocol::terms::command::Operation;
 
 /// Calls with their conditions.
 #[derive(Default)]

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::check::recorded::error::NotATrace;
 use crate::check::recorded::line::Line;
-use epaxos_protocol::epoch::{Epoch, Incarnation, Member};
 use epaxos_protocol::event::ChangeEvent;
+use epaxos_protocol::terms::epoch::{Epoch, Incarnation, Member};
 
 /// Returns the event of a line, if it belongs to a change.
 pub(super) fn event(line: &Line) -> Result<Option<ChangeEvent>, NotATrace> {

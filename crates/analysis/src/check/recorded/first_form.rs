@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use epaxos_observe::text::former_names::Named;
-use epaxos_protocol::component::neighbours;
+use epaxos_protocol::store::component::neighbours;
 
 /// The fields of a line, in order.
 type LineFields = Vec<(String, Value)>;

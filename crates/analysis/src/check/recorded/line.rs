@@ -16,9 +16,9 @@ use epaxos_observe::text::nearest::nearest;
 use epaxos_observe::text::schema::{
     EVENTS, EventSchema, Field, FieldType, NameKind, Presence, Vocabulary,
 };
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::RequestId;
-use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, MessageId, ReplicaId};
 
 /// A line that has exactly the fields of its event, with valid values.
 #[derive(Debug)]

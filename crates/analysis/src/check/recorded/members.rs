@@ -3,8 +3,8 @@
 
 use crate::check::recorded::error::NotATrace;
 use crate::check::recorded::line::Line;
-use epaxos_protocol::component::neighbours;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::store::component::neighbours;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// A component that a replica is executing, up to the last line read.
 #[derive(Debug)]

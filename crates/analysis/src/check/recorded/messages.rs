@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::check::recorded::error::NotATrace;
 use crate::check::recorded::line::Line;
 use epaxos_observe::text::schema::CONTENTS;
-use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, REPLICAS_MAX, ReplicaId};
 
 /// The messages in transit.
 #[derive(Debug, Default)]

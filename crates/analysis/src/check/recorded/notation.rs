@@ -4,7 +4,7 @@ use std::iter::Peekable;
 use std::str::Chars;
 
 use crate::check::recorded::error::NotATrace;
-use epaxos_protocol::command::{
+use epaxos_protocol::terms::command::{
     Client, Key, Operation, Outcome, Page, RequestId, Sweep, TransactionResult,
 };
 
@@ -173,8 +173,8 @@ fn escaped(chars: &mut impl Iterator<Item = char>) -> Option<char> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::command::StateMachine;
-    use epaxos_protocol::kv::Store;
+    use epaxos_protocol::store::kv::Store;
+    use epaxos_protocol::terms::command::StateMachine;
 
     #[test]
     fn transactions_lists_and_their_results_are_read_as_they_are_written() {

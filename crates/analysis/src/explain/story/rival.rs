@@ -4,8 +4,8 @@ use crate::explain::evidence::Evidence;
 use crate::explain::knowledge::added;
 use epaxos_observe::view::View;
 use epaxos_observe::view::interference::AccessedKeys;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::message::Message;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::message::Message;
 
 /// Returns the dependency that an acceptor has added to the proposal of an instance, or will add when the
 /// PreAccept arrives.

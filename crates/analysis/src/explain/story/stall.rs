@@ -5,7 +5,7 @@ use crate::explain::evidence::Evidence;
 use crate::explain::standing::{Standing, Takeover, helpful_flights};
 use crate::explain::story::wording::name;
 use epaxos_observe::network::conditions::HeldBy;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Says why a replica has not executed a decided instance.
 pub(super) fn unexecuted(evidence: Evidence<'_>, id: InstanceId, at: ReplicaId) -> String {

@@ -6,12 +6,12 @@ use crate::explain::order::{Tiebreak, depends};
 use crate::explain::phrase::names;
 use epaxos_observe::view::InstanceView;
 use epaxos_observe::view::interference::namesake;
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::component::Component;
 use epaxos_protocol::event::{Rule, SlowPathReason};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::store::component::Component;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Says why a leader gave up the fast path, and returns the instance that the reason names. Of several
 /// differing replies, it prefers one that names `rival`.

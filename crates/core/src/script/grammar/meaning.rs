@@ -13,8 +13,8 @@ use crate::script::words::{
 use epaxos_observe::network::load::LoadSettings;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::network::slow_motion::SlowMotion;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 impl Syntax {
     pub(super) fn meaning(self) -> Result<ScriptCommand, String> {

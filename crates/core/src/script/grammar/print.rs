@@ -12,8 +12,8 @@ use crate::script::words::{At, delay_word};
 use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::text::time::time_word;
-use epaxos_protocol::command::text;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::text;
+use epaxos_protocol::terms::id::ReplicaId;
 
 impl fmt::Display for ScriptCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -15,7 +15,7 @@ use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::Delay;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::network::slow_motion::SlowMotion;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The commands whose arguments are keys and values. Clap only explains them, because any word may be such a text,
 /// also `--` and `-h`.

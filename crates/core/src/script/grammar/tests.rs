@@ -4,8 +4,8 @@ use super::*;
 use crate::script::command::{MessageSelector, NetworkChange, StepCount};
 use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::command::{Operation, RequestId};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::{Operation, RequestId};
+use epaxos_protocol::terms::id::ReplicaId;
 use proptest::prelude::*;
 
 fn parse(line: &str) -> ScriptCommand {

@@ -6,8 +6,8 @@ use crate::script::words::duration;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::network::topology::Topology;
 use epaxos_observe::text::time::time_word;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::round_trips::ROUND_TRIP_MAX;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 
 /// Parses a round-trip time or a jitter.
 pub(super) fn time(text: &str) -> Result<Duration, String> {

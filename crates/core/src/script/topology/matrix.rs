@@ -6,7 +6,7 @@ use super::builder::{Builder, time};
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::text::time::time_word;
-use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// Adds the times of a table. The sites have the order of the columns.
 pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {

@@ -4,7 +4,7 @@ use crate::script::command::ScriptCommand;
 use crate::script::typed::signs::{closing_marks, is_invisible};
 use crate::script::words::ProposalWord;
 use epaxos_observe::text::quoting::Word;
-use epaxos_protocol::command::shown;
+use epaxos_protocol::terms::command::shown;
 
 /// Returns the doubt about the first such word, with the line that has it as a text.
 pub(super) fn of_line(words: &[Word], command: &ScriptCommand) -> Option<String> {

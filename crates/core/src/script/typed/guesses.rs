@@ -5,7 +5,7 @@ use crate::script::command::ScriptCommand;
 use crate::script::typed::signs::{closed_words, is_step_number, spellings};
 use crate::script::words::{At, command_name};
 use epaxos_observe::text::quoting;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Repairs `@R1 put x 1`, `why #3` and `partition R0 | R1`.
 pub(super) fn repaired(line: &str) -> String {

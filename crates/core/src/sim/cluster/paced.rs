@@ -13,8 +13,8 @@ use epaxos_observe::control::serving::pause_at_breakpoint;
 use epaxos_observe::control::stepwise::{Stepwise, TimedEvent, next_to_deliver};
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// A simulated cluster whose messages, timers and load follow the time of its caller.
 #[derive(Debug)]

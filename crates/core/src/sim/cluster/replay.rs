@@ -8,11 +8,11 @@ use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::metrics::series::Change;
-use epaxos_protocol::command::Command;
 use epaxos_protocol::host::HostError;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::time::Time;
 
 /// Why a recorded step is impossible in a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

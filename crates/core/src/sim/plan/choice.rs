@@ -2,8 +2,8 @@
 
 use fastrand::Rng;
 
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The order in which messages in flight arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,8 +3,10 @@
 use fastrand::Rng;
 
 use crate::sim::plan::choice::one_of;
-use epaxos_protocol::retention::{GOSSIP_BYTES, MAX_LAG, MAX_LAG_BYTES, RETAIN_BYTES, Retention};
-use epaxos_protocol::thresholds::{Threshold, Thresholds};
+use epaxos_protocol::state::retention::{
+    GOSSIP_BYTES, MAX_LAG, MAX_LAG_BYTES, RETAIN_BYTES, Retention,
+};
+use epaxos_protocol::util::thresholds::{Threshold, Thresholds};
 
 /// Returns limits with which replicas truncate executed instances early, stop waiting for lagging
 /// replicas early, and can fetch only a few missing decisions.

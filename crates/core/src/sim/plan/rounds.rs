@@ -7,9 +7,9 @@
 use fastrand::Rng;
 
 use crate::sim::plan::choice::{DeliveryOrder, member, one_of, random_replica};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
-use epaxos_protocol::quorum::{Quorums, ReplicaSet};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::quorum::{Quorums, ReplicaSet};
 
 /// One round. It has three stages: the random actions of the plan, without the frozen messages; the
 /// rest of the cluster runs ahead; the frozen messages arrive.

@@ -5,8 +5,8 @@ use fastrand::Rng;
 use crate::sim::modes::Mode;
 use crate::sim::plan::Plan;
 use crate::sim::plan::choice::{one_of, random_replica};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The mode of a run. All chances are percentages.
 #[derive(Debug)]

@@ -8,14 +8,14 @@ use crate::sim::simulation::machine::Machine;
 use crate::sim::simulation::{Checked, ChosenAction, LIVENESS, Simulation};
 use epaxos_analysis::check::Property;
 use epaxos_observe::control::members::{MemberChange, PlannedChange, fresh_incarnation};
-use epaxos_protocol::epoch::{Incarnation, Member};
 use epaxos_protocol::event::ChangeEvent;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::StoredContents;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::SnapshotPart;
-use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
+use epaxos_protocol::state::journal::StoredContents;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::epoch::{Incarnation, Member};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::SnapshotPart;
+use epaxos_protocol::terms::quorum::{CLUSTER_SIZES, ReplicaSet};
 
 /// The fault phase.
 impl Simulation<'_> {

@@ -8,11 +8,11 @@ use std::collections::VecDeque;
 
 use epaxos_protocol::event::Event;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::journal::{EarlyProposals, JournalEntry};
-use epaxos_protocol::kv::Store;
+use epaxos_protocol::host::step::{Effect, Step};
 use epaxos_protocol::replica::{JournalError, Options, StoredState};
-use epaxos_protocol::step::{Effect, Step};
+use epaxos_protocol::state::journal::{EarlyProposals, JournalEntry};
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::id::MessageId;
 
 /// The disk of one replica.
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::ops::Index;
 
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::message::Envelope;
 
 /// The messages in flight, oldest first. Hundreds may wait, and any of them may be next. They are boxed,
 /// so that a removal moves little memory.

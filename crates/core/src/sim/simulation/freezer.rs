@@ -1,8 +1,8 @@
 //! Decides which messages in flight are frozen.
 
 use epaxos_observe::network::filter::Filter;
-use epaxos_protocol::id::REPLICAS_MAX;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::id::REPLICAS_MAX;
+use epaxos_protocol::terms::message::Envelope;
 
 /// The messages that are frozen now.
 #[derive(Debug, Default)]

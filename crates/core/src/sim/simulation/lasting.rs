@@ -8,10 +8,10 @@ use fastrand::Rng;
 
 use crate::sim::counter::Counter;
 use crate::sim::simulation::{Checked, LIVENESS, SETTLING_MAX, Simulation};
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The faults that stay.
 struct LastingFaults {

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_protocol::epoch::Member;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::StoredContents;
+use epaxos_protocol::state::journal::StoredContents;
+use epaxos_protocol::terms::epoch::Member;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The changes of a run.
 #[derive(Debug)]

@@ -9,12 +9,12 @@ use crate::sim::simulation::attendance::Attendance;
 use crate::sim::simulation::disks::Disk;
 use epaxos_observe::control::node_gate::NodeGate;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::command::{Command, Operation};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::{Action, BatchLimits, Node, NodeOptions, NodeReport, Requester};
 use epaxos_protocol::replica::{Options, Replica};
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Command, Operation};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 /// The node of the live replicas, with simulated clients.
 pub(super) type SimulatedNode = Node<Ticket, NodeGate>;

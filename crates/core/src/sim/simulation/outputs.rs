@@ -9,13 +9,13 @@ use crate::sim::simulation::machine::{SimulatedNode, Ticket};
 use crate::sim::simulation::{Checked, DURABILITY, Finding, NODE, Simulation, UNWATCHED};
 use epaxos_analysis::check::fact::Fact;
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::command::Command;
 use epaxos_protocol::event::{ChangeEvent, Event, Reply};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{Envelope, Message};
+use epaxos_protocol::host::step::{Effect, Step, StepInput};
 use epaxos_protocol::node::{Action, NodeReport};
-use epaxos_protocol::step::{Effect, Step, StepInput};
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::{Envelope, Message};
 
 impl Simulation<'_> {
     /// Calls a method of a node that takes at most one step or proposes one batch, and carries out its actions.

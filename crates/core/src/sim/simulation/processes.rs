@@ -10,11 +10,11 @@ use crate::sim::simulation::machine::SimulatedNode;
 use crate::sim::simulation::{Checked, Simulation};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::message::{Envelope, Message};
+use epaxos_protocol::host::step::Effect;
 use epaxos_protocol::node::{Action, MessageGate, NodeReport};
 use epaxos_protocol::replica::Replica;
-use epaxos_protocol::step::Effect;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, Message};
 
 impl Simulation<'_> {
     /// Lets the process of a replica act after a random action.

@@ -4,12 +4,12 @@ use crate::sim::plan::{DeliveryOrder, Plan};
 use crate::sim::schedule::MessageChoice;
 use crate::sim::simulation::{ChosenAction, Simulation, key};
 use epaxos_observe::control::cluster::ProposedOperation;
-use epaxos_protocol::command::{
+use epaxos_protocol::host::Restartable;
+use epaxos_protocol::terms::command::{
     Condition, Key, Listing, Operation, RequestId, Sweep, Transaction, Value,
 };
-use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
 
 impl Simulation<'_> {
     pub(super) fn percent(&mut self, chance: u8) -> bool {

@@ -4,9 +4,9 @@ use crate::sim::plan::{DeliveryOrder, Frozen, LateRound};
 use crate::sim::simulation::freezer::Freezer;
 use crate::sim::simulation::{Checked, ChosenAction, Simulation, key};
 use epaxos_observe::network::filter::Filter;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 impl Simulation<'_> {
     pub(super) fn play_round(&mut self, round: &LateRound) -> Checked {

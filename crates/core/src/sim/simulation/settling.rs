@@ -4,18 +4,18 @@ use crate::sim::counter::Counter;
 use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, STEADY_LOAD, Simulation};
 use crate::sim::steady::check_steady_load;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Operation, Payload, Sweep};
-use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::rules::membership::could_hide_conflict;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::durable::Durable;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::{Operation, Payload, Sweep};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 impl Simulation<'_> {
     pub(super) fn settling_phase(&mut self) -> Checked {
@@ -276,7 +276,7 @@ mod tests {
     use super::*;
     use crate::sim::plan::Plan;
     use crate::sim::simulation::RecordedParts;
-    use epaxos_protocol::thresholds::Threshold;
+    use epaxos_protocol::util::thresholds::Threshold;
 
     /// Only R3 holds two writes of R0. It then lags, and withholds from their recovery after its snapshot. Returns the
     /// excuses of this run.

@@ -10,12 +10,12 @@ use crate::sim::simulation::machine::node_options;
 use crate::sim::simulation::{Checked, Simulation};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::links::Delay;
-use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::kv::Store;
+use epaxos_protocol::host::step::StepInput;
 use epaxos_protocol::node::NodeOptions;
-use epaxos_protocol::step::StepInput;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::ReplicaId;
 
 impl Simulation<'_> {
     /// Returns `true` with a chance in percent. These choices have their own random numbers, so that

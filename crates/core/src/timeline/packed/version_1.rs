@@ -11,9 +11,9 @@ use crate::timeline::packed::Allowance;
 use crate::timeline::packed::version_1::cursor::PostcardCursor;
 use epaxos_observe::events::cluster_event::ShownState;
 use epaxos_observe::network::conditions::HeldBy;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::StoredState;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::message::Envelope;
 
 /// The name of this version in a recording.
 pub(super) const NAME: &str = "e034f277";

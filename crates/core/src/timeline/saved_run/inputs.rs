@@ -12,7 +12,7 @@ use crate::timeline::recorder::input_record;
 use crate::timeline::recording::{Header, StepRecord};
 use crate::timeline::tree::{Branch, BranchId, RunTree};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
-use epaxos_protocol::id::{MessageId, REPLICAS_MAX};
+use epaxos_protocol::terms::id::{MessageId, REPLICAS_MAX};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Inputs {

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Message, MessageKind};
 use epaxos_protocol::replica::Deviation::{FollowedD6, KeptBallot, MarkedSilent};
 use epaxos_protocol::replica::{Deviation, Input};
-use epaxos_protocol::thresholds::Threshold;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Message, MessageKind};
+use epaxos_protocol::util::thresholds::Threshold;
 use stateright::{Checker, Model};
 
 use super::{ALWAYS, R0, R2, SmallCluster, State, two_writes};

@@ -4,9 +4,9 @@ use crate::finding::Finding;
 use crate::rules::Ledger;
 use crate::suites::trial::{Checked, Stop, Trial};
 use epaxos_analysis::check::Property;
-use epaxos_protocol::command::{Operation, Outcome};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::command::{Operation, Outcome};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 pub(crate) fn components(trial: &mut Trial) -> Checked {
     // The situations with the fewest possible causes of a failure come first.

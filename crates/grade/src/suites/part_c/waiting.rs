@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use crate::rules::{Instance, Ledger};
 use crate::suites::trial::{Checked, Stop, Trial};
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// How a read depends on a write.
 #[derive(Clone, Copy)]

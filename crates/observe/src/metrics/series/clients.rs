@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use crate::events::cluster_event::{ShownState, Step};
 use crate::metrics::series::user_clock::UserClock;
-use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::Reply;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// A longer wait of a client deserves an explanation.
 pub const LONG_WAIT: Duration = Duration::from_secs(1);

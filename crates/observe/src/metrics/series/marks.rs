@@ -4,8 +4,8 @@ use crate::events::cluster_event::{Step, StepInput};
 use crate::network::conditions::NetworkConditions;
 use crate::network::links::{Delay, LinkId, PerLink};
 use crate::network::load::LoadSettings;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Something that was done to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::time::Duration;
 
 use crate::causality::EntryId;
-use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::instance::Path;
+use epaxos_protocol::terms::message::MessageKind;
 
 /// A point on the way of a command, up to which a latency counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use crate::events::cluster_event::{Step, StepInput};
 use crate::network::slow_motion::SlowMotion;
-use epaxos_protocol::id::REPLICAS_MAX;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::REPLICAS_MAX;
+use epaxos_protocol::terms::time::Time;
 
 /// A [`Time`] here is that of the cluster, and a [`Duration`] since the start is that of the user.
 #[derive(Clone, Debug, Default)]

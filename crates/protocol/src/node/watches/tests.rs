@@ -1,15 +1,15 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::*;
-use crate::command::{ANSWER_BYTES_MAX, Key, Value};
-use crate::command::{Operation, PAGE_KEYS_MAX, RequestId, Transaction};
 use crate::host::Restartable;
-use crate::id::ReplicaId;
-use crate::kv::Change;
-use crate::message::Envelope;
 use crate::node::{Action, BatchLimits, Grouping, NodeOptions, OpenGate, Request};
 use crate::replica::Options;
-use crate::retention::Retention;
+use crate::state::retention::Retention;
+use crate::store::kv::Change;
+use crate::terms::command::{ANSWER_BYTES_MAX, Key, Value};
+use crate::terms::command::{Operation, PAGE_KEYS_MAX, RequestId, Transaction};
+use crate::terms::id::ReplicaId;
+use crate::terms::message::Envelope;
 
 #[derive(Clone)]
 struct Caller;

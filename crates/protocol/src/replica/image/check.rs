@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use crate::attributes::Attributes;
-use crate::command::StateMachine;
-use crate::durable::Durable;
 use crate::event::TimerKind;
-use crate::id::{InstanceId, ReplicaId};
 use crate::image::{AttemptImage, DraftImage, ReplicaImage, RunningImage, StageImage};
-use crate::message::{RecoverReply, SnapshotContent};
 use crate::replica::{HOLD_AFTER_MAX, Options, Replica, Timeouts};
-use crate::validity::{COUNT_MAX, ClusterRange, InvalidState, ensure};
+use crate::state::durable::Durable;
+use crate::state::validity::{COUNT_MAX, ClusterRange, InvalidState, ensure};
+use crate::terms::attributes::Attributes;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::{RecoverReply, SnapshotContent};
 
 impl Options {
     /// Checks that a replica with these options can have the image.

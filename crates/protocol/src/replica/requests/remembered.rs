@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
 
-use crate::command::{Client, Command, Key, Outcome};
-use crate::keys::LargeKeyMap;
 use crate::replica::requests::writes::{Ceilings, Swept, WRITE_BYTES, WriteStatus, Writes};
-use crate::stored_writes::StoredWrites;
-use crate::thresholds::{Threshold, Thresholds};
+use crate::store::keys::LargeKeyMap;
+use crate::terms::command::{Client, Command, Key, Outcome};
+use crate::terms::stored_writes::StoredWrites;
+use crate::util::thresholds::{Threshold, Thresholds};
 
 use self::sweep::OpenSweep;
 
@@ -267,8 +267,8 @@ fn size(command: &Command, outcome: &Outcome) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Operation, RequestId};
     use crate::replica::REMEMBERED_WRITES;
+    use crate::terms::command::{Operation, RequestId};
 
     const READS_MAX: usize = 1000;
     const READ_BYTES_MAX: usize = 4 << 20;

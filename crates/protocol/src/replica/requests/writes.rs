@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::command::{Operation, Outcome, TransactionResult};
-use crate::fnv::{OFFSET, fnv};
 use crate::replica::requests::numbers::Numbers;
-use crate::stored_writes::KEPT_READ_BYTES_MAX;
-use crate::thresholds::{Threshold, Thresholds};
+use crate::terms::command::{Operation, Outcome, TransactionResult};
+use crate::terms::stored_writes::KEPT_READ_BYTES_MAX;
+use crate::util::fnv::{OFFSET, fnv};
+use crate::util::thresholds::{Threshold, Thresholds};
 
 mod ceilings;
 mod compaction;
@@ -72,7 +72,7 @@ struct Write {
     number: u64,
     /// A digest of the operation, since two operations under one number are two requests.
     digest: u64,
-    /// The result of a transaction; see [`RecentWrite::result`](crate::stored_writes::RecentWrite::result).
+    /// The result of a transaction; see [`RecentWrite::result`](crate::terms::stored_writes::RecentWrite::result).
     result: Option<Arc<TransactionResult>>,
 }
 

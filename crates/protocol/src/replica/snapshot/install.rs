@@ -8,17 +8,17 @@
 
 use std::sync::Arc;
 
-use crate::attributes::Dependencies;
-use crate::command::StateMachine;
-use crate::durable::Durable;
 use crate::event::Event;
-use crate::id::{InstanceId, ReplicaId};
-use crate::instance::{Instance, Phase};
-use crate::journal::StoredContents;
-use crate::message::{Commit, SnapshotContent, SnapshotProgress};
 use crate::replica::{Deviation, DurableStore, Output, Replica};
-use crate::snapshot::{InstalledState, Omitted};
-use crate::time::Time;
+use crate::state::durable::Durable;
+use crate::state::journal::StoredContents;
+use crate::state::snapshot::{InstalledState, Omitted};
+use crate::terms::attributes::Dependencies;
+use crate::terms::command::StateMachine;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::{Instance, Phase};
+use crate::terms::message::{Commit, SnapshotContent, SnapshotProgress};
+use crate::terms::time::Time;
 
 /// Why a replica cannot install a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

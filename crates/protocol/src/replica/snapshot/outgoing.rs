@@ -4,15 +4,15 @@
 //! then fetch their decisions. This ends when the receivers have caught up, or when these instances
 //! become too many.
 
-use crate::command::{Command, StateMachine};
 use crate::event::Reason;
-use crate::id::ReplicaId;
 use crate::image::{DraftImage, OutgoingImage};
-use crate::instance::Phase;
-use crate::message::{FetchSnapshot, Message, SnapshotContent, SnapshotProgress};
 use crate::replica::draft::Parts;
 use crate::replica::{Output, Replica, require};
-use crate::thresholds::Threshold;
+use crate::terms::command::{Command, StateMachine};
+use crate::terms::id::ReplicaId;
+use crate::terms::instance::Phase;
+use crate::terms::message::{FetchSnapshot, Message, SnapshotContent, SnapshotProgress};
+use crate::util::thresholds::Threshold;
 
 impl<M: StateMachine> Replica<M> {
     /// Sends the requested part of the snapshot, or the first part of a newer snapshot.

@@ -1,17 +1,19 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::*;
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Key, Operation, Outcome, Payload, RequestId, StateMachine, Value};
 use crate::event::{Event, Reply};
-use crate::id::{Ballot, InstanceId};
-use crate::instance::Path;
-use crate::message::{
+use crate::replica::{Input, Options, StoredState};
+use crate::state::retention::Retention;
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{
+    Command, Key, Operation, Outcome, Payload, RequestId, StateMachine, Value,
+};
+use crate::terms::id::{Ballot, InstanceId};
+use crate::terms::instance::Path;
+use crate::terms::message::{
     Commit, Executed, MessageKind, PreAccept, Recover, SnapshotContent, SnapshotProgress, Truncated,
 };
-use crate::quorum::ReplicaSet;
-use crate::replica::{Input, Options, StoredState};
-use crate::retention::Retention;
+use crate::terms::quorum::ReplicaSet;
 
 /// A key-value store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::durable::Durable;
 use crate::event::{Timer, TimerKind};
-use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::image::{AttemptImage, StageImage};
-use crate::instance::Phase;
-use crate::message::RecoverReply;
-use crate::quorum::{PreAcceptTally, ReplicaSet};
 use crate::rules::recovery::Validation;
-use crate::space::Rows;
-use crate::time::Time;
-use crate::validity::{InvalidState, ensure};
+use crate::state::durable::Durable;
+use crate::state::validity::{InvalidState, ensure};
+use crate::terms::id::{Ballot, InstanceId, ReplicaId};
+use crate::terms::instance::Phase;
+use crate::terms::message::RecoverReply;
+use crate::terms::quorum::{PreAcceptTally, ReplicaSet};
+use crate::terms::space::Rows;
+use crate::terms::time::Time;
 
 /// The attempts of a replica. Each has exactly one timer. A crash loses them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Key, Payload, SCANS};
-use crate::id::InstanceId;
 use crate::image::{KeyImage, KeysImage};
-use crate::index::ConflictIndex;
-use crate::instance::{Instance, Proposal};
-use crate::keys::{KeyAccess, KeyAccesses, KeyId, Keys};
 use crate::replica::Options;
 use crate::rules::{KnownInstances, Rules};
-use crate::space::Rows;
-use crate::thresholds::Threshold;
-use crate::validity::{InvalidState, ensure};
+use crate::state::validity::{InvalidState, ensure};
+use crate::store::index::ConflictIndex;
+use crate::store::keys::{KeyAccess, KeyAccesses, KeyId, Keys};
+use crate::terms::attributes::{Attributes, Dependencies};
+use crate::terms::command::{Key, Payload, SCANS};
+use crate::terms::id::InstanceId;
+use crate::terms::instance::{Instance, Proposal};
+use crate::terms::space::Rows;
+use crate::util::thresholds::Threshold;
 
 /// Finds every recorded instance by its keys, until the replica forgets them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -209,9 +209,9 @@ impl Conflicts {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Command, Operation, RequestId};
-    use crate::id::ReplicaId;
-    use crate::instance::Path;
+    use crate::terms::command::{Command, Operation, RequestId};
+    use crate::terms::id::ReplicaId;
+    use crate::terms::instance::Path;
 
     #[test]
     fn the_index_must_have_the_proposal_of_a_decided_no_op() {

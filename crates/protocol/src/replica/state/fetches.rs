@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::id::{InstanceId, ReplicaId};
 use crate::image::{FetchImage, RunningImage};
-use crate::message::{Commit, Fetch};
-use crate::quorum::ReplicaSet;
 use crate::replica::Options;
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::{Commit, Fetch};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 /// The requests for progress and for missed decisions. Each row has at most one request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

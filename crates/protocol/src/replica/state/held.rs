@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::command::{Command, Key, Payload, SCANS};
 use crate::event::HeldFor;
 use crate::image::{CountedImage, HeldImage, RunningImage};
-use crate::keys::KeyMap;
-use crate::time::Time;
-use crate::validity::{InvalidState, ensure};
+use crate::state::validity::{InvalidState, ensure};
+use crate::store::keys::KeyMap;
+use crate::terms::command::{Command, Key, Payload, SCANS};
+use crate::terms::time::Time;
 
 /// The state of `replica/holding.rs`. Every held command waits behind a counted instance, or for the next
 /// epoch. A crash loses them, together with the connections of the clients.

@@ -6,14 +6,14 @@ use std::collections::btree_map::Entry;
 
 use smallvec::SmallVec;
 
-use crate::id::{REPLICAS_MAX, ReplicaId};
 use crate::image::PeerImage;
-use crate::message::MessageKind;
-use crate::quorum::ReplicaSet;
 use crate::replica::{Options, Timeouts};
 use crate::round_trips::{QuorumOrder, RoundTrips};
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::terms::id::{REPLICAS_MAX, ReplicaId};
+use crate::terms::message::MessageKind;
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 /// The other replicas, as this one sees them. A crash loses this.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

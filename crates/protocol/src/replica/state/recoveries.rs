@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::event::{Timer, TimerKind};
-use crate::id::InstanceId;
 use crate::image::{RecoveryImage, RunningImage};
 use crate::replica::{Options, Timeouts};
-use crate::rng::random_number;
-use crate::space::Rows;
-use crate::time::Time;
-use crate::validity::{InvalidState, ensure};
+use crate::state::validity::{InvalidState, ensure};
+use crate::terms::id::InstanceId;
+use crate::terms::space::Rows;
+use crate::terms::time::Time;
+use crate::util::rng::random_number;
 
 /// The undecided instances that a replica recovers unless another one decides them in time. Each has
 /// at most one timer. A crash loses them.

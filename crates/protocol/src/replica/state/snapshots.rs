@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use crate::attributes::Dependencies;
-use crate::durable::Durable;
 use crate::event::{Reason, Timer, TimerKind};
-use crate::id::{InstanceId, ReplicaId};
 use crate::image::{DraftImage, IncomingImage, OutgoingImage, RunningImage};
-use crate::log_size::LogSize;
-use crate::message::{FetchSnapshot, SnapshotContent, SnapshotPart};
-use crate::quorum::ReplicaSet;
 use crate::replica::Options;
-use crate::thresholds::Threshold;
-use crate::time::Time;
+use crate::state::durable::Durable;
+use crate::state::log_size::LogSize;
+use crate::terms::attributes::Dependencies;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::message::{FetchSnapshot, SnapshotContent, SnapshotPart};
+use crate::terms::quorum::ReplicaSet;
+use crate::terms::time::Time;
+use crate::util::thresholds::Threshold;
 
 /// The snapshots in transit. A lagging replica has exactly one timer, that of its snapshot. A crash
 /// loses them.

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use crate::attributes::Dependencies;
-use crate::durable::Durable;
-use crate::id::{InstanceId, ReplicaId};
 use crate::image::RunningImage;
-use crate::instance::{Instance, Phase};
-use crate::log_size::LogSize;
-use crate::message::Executed;
-use crate::quorum::ReplicaSet;
 use crate::replica::Options;
-use crate::retention::Retention;
-use crate::thresholds::Threshold;
+use crate::state::durable::Durable;
+use crate::state::log_size::LogSize;
+use crate::state::retention::Retention;
+use crate::terms::attributes::Dependencies;
+use crate::terms::id::{InstanceId, ReplicaId};
+use crate::terms::instance::{Instance, Phase};
+use crate::terms::message::Executed;
+use crate::terms::quorum::ReplicaSet;
+use crate::util::thresholds::Threshold;
 
 /// The retention of the log. It follows the [`Durable`] state, whose truncated prefixes and progress
 /// reports change through this type, or before [`Truncation::follow`].

@@ -6,8 +6,8 @@ use crate::cells::glyphs;
 use crate::cells::graph::relation::KnownInstance;
 use crate::cells::text;
 use epaxos_observe::view::interference::namesake;
-use epaxos_protocol::command::{Operation, Payload};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::{Operation, Payload};
+use epaxos_protocol::terms::instance::Phase;
 
 /// How much a label says about its instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumCount)]

@@ -6,7 +6,7 @@ use strum::EnumCount;
 
 use crate::cells::graph::geometry::{LabelArea, Point, signed};
 use crate::cells::graph::label::LabelForm;
-use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 
 /// What the layout knows about a node.
 #[derive(Clone, Copy, Debug)]

@@ -6,9 +6,9 @@ use std::ops::Range;
 
 use crate::cells::graph::relation::{KnownInstance, Successors};
 use epaxos_observe::view::{InstanceView, ReplicaView, View};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// The number of members of a component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use crate::cells::graph::route::EdgeRouter;
 use crate::cells::graph::surroundings::{Stub, Surroundings, stubs};
 use crate::cells::graph::window::{GraphWindow, Shown};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
 
 /// Everything that determines a picture, apart from the state of the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

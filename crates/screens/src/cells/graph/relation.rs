@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// An instance, as one replica has it.
 #[derive(Clone, Copy)]

@@ -3,7 +3,7 @@
 
 use crate::cells::graph::order::{COMMANDS_MAX, InstanceOrder};
 use crate::cells::graph::relation::named;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// The positions of the instances with a connection to the selected one.
 #[derive(Debug, Default)]

@@ -17,11 +17,11 @@ use crate::cells::theme::Theme;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::view::edges::depends;
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::time::Time;
 
 const AT: ReplicaId = ReplicaId(0);
 

@@ -15,7 +15,7 @@ use crate::cells::graph::layout::{Arrangement, NodeOutline, NodeSpacing};
 use crate::cells::graph::order::{COMMANDS_MAX, InstanceOrder};
 use crate::cells::graph::surroundings::Surroundings;
 use crate::cells::text;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// The positions of the shown instances in their order, and the places of their labels.
 pub(crate) type Shown = (Vec<usize>, Arrangement);

@@ -7,8 +7,8 @@ use crate::command::ids::Screen;
 use crate::command::line::Line;
 use crate::command::pane_key::PaneKey;
 use epaxos_analysis::export::Format;
-use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::ReplicaId;
 
 fn parsed(line: &str) -> Action {
     Line::parse(line).expect(line).expect(line).action

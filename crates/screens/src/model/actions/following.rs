@@ -2,7 +2,7 @@
 
 use crate::model::context::following::Following;
 use crate::model::context::{Context, Navigation};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 
 /// Lets every view follow again.
 pub(crate) fn release_views(cx: &mut Context) {

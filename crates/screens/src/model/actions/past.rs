@@ -20,7 +20,7 @@ use crate::model::context::Context;
 use crate::model::context::Severity;
 use crate::model::context::showing::Showing;
 use epaxos_core::timeline::what_if::StepChange;
-use epaxos_protocol::command::text;
+use epaxos_protocol::terms::command::text;
 
 pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String> {
     match action {

@@ -5,7 +5,7 @@ use crate::model::actions::following::release_views;
 use crate::model::context::{Context, Severity};
 use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_observe::events::log::EntryId;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 impl Context {
     /// Whether the last step involved a replica.

@@ -10,7 +10,7 @@ use epaxos_core::script::stepping::steppable;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::conditions::{Delivery, HeldBy};
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::terms::id::MessageId;
 
 impl Context {
     /// Returns the previewed message or timer, if the user has chosen it.

@@ -17,8 +17,8 @@ use epaxos_observe::events::cluster_event::Effect;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::instance_of;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Outcome;
 use epaxos_protocol::event::Event;
+use epaxos_protocol::terms::command::Outcome;
 
 /// Processes the new reports of the displayed replay.
 pub(super) fn follow_replay(cx: &mut Context, origin: Origin) {

@@ -5,8 +5,8 @@ use crate::model::context::Context;
 use crate::model::context::demo::Demo;
 use crate::model::context::observed::Observed;
 use epaxos_analysis::explain::Story;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::InstanceId;
 
 impl Context {
     /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load,

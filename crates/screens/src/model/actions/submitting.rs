@@ -12,7 +12,7 @@ use crate::model::context::observed::Origin;
 use epaxos_core::script::command::MessageSelector;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_observe::control::pending_input::PendingInput;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 
 /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
 /// a branch. Panes need not know which one is displayed.

@@ -9,7 +9,7 @@ use crate::model::actions::questions::show_question;
 use crate::model::actions::submitting::submit;
 use crate::model::context::{Context, Navigation, Severity};
 use epaxos_core::script::command::{Inspection, ScriptCommand};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Executes a script command of the user.
 pub(crate) fn execute_script(cx: &mut Context, command: ScriptCommand) -> Result<(), String> {

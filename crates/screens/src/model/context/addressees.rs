@@ -3,8 +3,8 @@
 use epaxos_core::script::command::{Inspection, MessageSelector, ScriptCommand};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The replicas to which a command goes.
 #[derive(Clone, Copy, Debug, Default)]

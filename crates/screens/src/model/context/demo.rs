@@ -6,9 +6,9 @@ use epaxos_core::script::command::{NetworkChange, ScriptCommand};
 use epaxos_observe::network::load::{LoadRate, LoadSettings};
 use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::event::TimerKind;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::command::Operation;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The state of the demo.
 #[derive(Clone, Debug, Default)]

@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use epaxos_observe::view::{ReplicaView, View};
-use epaxos_protocol::command::Key;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The keys and digests of the stores.
 #[derive(Clone, Debug, Default)]

@@ -2,9 +2,9 @@
 //! the monitor sees what becomes of them.
 
 use epaxos_observe::view::View;
-use epaxos_protocol::command::{Payload, RequestId};
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::terms::command::{Payload, RequestId};
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::{Path, Phase};
 
 /// A command with an unknown outcome.
 #[derive(Debug)]

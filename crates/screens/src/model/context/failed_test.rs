@@ -1,7 +1,7 @@
 //! The verdict of the grader on the displayed run.
 
 use epaxos_observe::view::View;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// A test that the displayed replicas have failed. The grader has more rules than the monitor's checks.
 #[derive(Clone, Debug, Default)]

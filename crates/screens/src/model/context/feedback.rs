@@ -14,9 +14,9 @@ use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::events::results::{ENTRIES_SHOWN, brief};
-use epaxos_protocol::command::Outcome;
-use epaxos_protocol::command::text as word;
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::terms::command::Outcome;
+use epaxos_protocol::terms::command::text as word;
+use epaxos_protocol::terms::id::MessageId;
 
 /// What the shared state reports to the user and to the rest of the monitor.
 #[derive(Debug, Default)]

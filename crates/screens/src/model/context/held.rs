@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The number of held messages.
 #[derive(Clone, Debug, Default)]

@@ -11,7 +11,7 @@ use epaxos_core::timeline::tree::Seek;
 use epaxos_core::timeline::what_if::WhatIf;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 use std::time::Duration;
 
 /// The jobs of a run, the oldest first.

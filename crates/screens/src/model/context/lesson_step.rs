@@ -9,7 +9,7 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::{instance_of, proposed_instance};
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::id::{InstanceId, MessageId};
+use epaxos_protocol::terms::id::{InstanceId, MessageId};
 
 /// When each step of the run happens, and how far the film has come.
 pub(crate) struct StepFilm {

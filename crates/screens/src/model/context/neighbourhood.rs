@@ -2,7 +2,7 @@
 
 use crate::cells::graph::window::{ZOOM, ZOOM_MAX};
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The part of the dependency graph around the selected instance.
 #[derive(Clone, Debug, Default)]

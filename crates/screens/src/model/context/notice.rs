@@ -1,6 +1,6 @@
 //! What the monitor tells the user. A screen shows a notice, and a front end without one prints it.
 
-use epaxos_protocol::command::Outcome;
+use epaxos_protocol::terms::command::Outcome;
 
 /// Something to tell.
 #[derive(Debug)]

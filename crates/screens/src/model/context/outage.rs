@@ -5,8 +5,8 @@ use crate::cells::text::listed;
 use crate::model::context::addressees::Addressees;
 use crate::model::context::reach;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// A failure that an unavailable replica may have caused.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use crate::model::context::waits::Waits;
 use epaxos_core::script::stepping::next_input;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::slow_motion::SlowMotion;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// What follows the displayed position.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use crate::model::context::selection::Selection;
 use epaxos_analysis::explain::question::Question;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected question and clause.
 #[derive(Clone, Copy, Debug, Default)]

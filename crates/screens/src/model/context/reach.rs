@@ -2,8 +2,8 @@
 
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Returns the sides of a partition: groups between which every link is cut in both directions. Empty
 /// if the cuts leave the cluster connected.

@@ -16,7 +16,7 @@ use epaxos_observe::control::serving::Serving;
 use epaxos_observe::control::stepwise::{Stepwise, TimedEvent};
 use epaxos_observe::text::time::time_word;
 use epaxos_observe::view::BreakpointHit;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A position of a branch, replayed in a simulated cluster.
 pub struct Replay {

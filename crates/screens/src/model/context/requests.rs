@@ -12,7 +12,7 @@ use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_observe::control::proposals::{Answer, Proposal};
 use epaxos_observe::control::request::Progress;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The commands on their way to a cluster.
 #[derive(Debug, Default)]

@@ -10,7 +10,7 @@ use epaxos_observe::events::log::{Entry, EntryId, proposed_instance};
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected items.
 #[derive(Clone, Debug)]

@@ -6,10 +6,10 @@ use std::time::Duration;
 use epaxos_analysis::explain::{Story, joined_ballots};
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::{Path, Phase};
 
 /// The story of the selected instance, and the time for the next one.
 #[derive(Debug, Default)]

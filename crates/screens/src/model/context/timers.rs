@@ -10,8 +10,8 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_observe::view::View;
 use epaxos_protocol::event::Timer;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// The timers of all replicas.
 #[derive(Clone, Debug, Default)]

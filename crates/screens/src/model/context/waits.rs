@@ -9,7 +9,7 @@ use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_observe::view::View;
 use epaxos_protocol::event::{Timer, TimerKind};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The timers and the slow messages of the displayed cluster.
 #[derive(Clone, Copy)]

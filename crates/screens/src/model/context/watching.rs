@@ -6,7 +6,7 @@ use epaxos_core::script::command::WatchRequest;
 use epaxos_core::script::watch::Watch;
 use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A watch and its latest lines.
 #[derive(Debug, Default)]

@@ -18,7 +18,7 @@ use crate::panes::charts::marks::LabelRow;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, short_time};
 use crate::widgets::draw::offers;
 use epaxos_observe::metrics::series::{Stage, Tally};
-use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::terms::instance::{Path, Phase};
 
 /// Returns the legend with the paths that have occurred, the fullest form first.
 pub(crate) fn headings(

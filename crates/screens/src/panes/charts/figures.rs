@@ -11,7 +11,7 @@ use crate::panes::charts::commands;
 use crate::panes::charts::scale::{micros, short_time};
 use epaxos_analysis::explain::Obstacle;
 use epaxos_observe::metrics::series::{LONG_WAIT, Series, Stage, Tally};
-use epaxos_protocol::instance::Path;
+use epaxos_protocol::terms::instance::Path;
 
 /// The figures of the last seconds.
 pub(crate) struct Figures<'a> {

@@ -13,7 +13,7 @@ use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, round_time, short_time};
 use epaxos_observe::metrics::series::{LONG_WAIT, Stage};
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 
 /// The latencies of one second.
 struct Sample {

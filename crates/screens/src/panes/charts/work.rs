@@ -10,8 +10,8 @@ use crate::cells::text;
 use crate::model::context::Context;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{counts, draw_lines};
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::MessageKind;
 
 /// The rows for which the table has room.
 #[derive(Clone, Copy, PartialEq, Eq)]

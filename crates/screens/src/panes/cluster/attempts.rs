@@ -6,10 +6,10 @@ use crate::panes::counters::reply_to;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::view::View;
-use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::message::{Envelope, Message, MessageKind};
+use epaxos_protocol::terms::attributes::Attributes;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, Message, MessageKind};
 
 /// The attempts of all replicas to decide instances.
 #[derive(Clone, Debug, Default)]

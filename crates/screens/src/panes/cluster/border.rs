@@ -8,8 +8,8 @@ use ratatui::style::Style;
 
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::{Point, between};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Straight lines between the sides, or else a line through the places that are equally near to two.
 #[derive(Clone, Debug, Default)]

@@ -16,8 +16,8 @@ use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{command_name, dependencies, members};
 use epaxos_observe::view::InstanceView;
 use epaxos_protocol::event::TimerKind;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::MessageKind;
 
 /// What the box of a replica shows.
 pub(super) struct Card<'a> {

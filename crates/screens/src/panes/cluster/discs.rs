@@ -11,7 +11,7 @@ use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::Marker;
 use crate::widgets::draw::phases::kind_style;
 use epaxos_observe::control::pending_input::PendingInput;
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::terms::id::MessageId;
 
 /// A message, and its name if that has room.
 pub(super) struct Disc<'a> {

@@ -11,8 +11,8 @@ use crate::panes::cluster::traffic::Marker;
 use crate::widgets::draw::command_name;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::message::{Message, MessageKind};
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::message::{Message, MessageKind};
 
 /// The name of a message, and its place.
 pub(super) struct Label<'a> {

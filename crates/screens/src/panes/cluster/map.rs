@@ -8,7 +8,7 @@ use ratatui::widgets::Clear;
 use crate::model::context::Context;
 use crate::panes::cluster::places::{Point, between};
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The picture in an area. Its unit is a cell.
 pub(super) struct Map {

@@ -3,7 +3,7 @@
 use std::f64::consts::TAU;
 
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A point, as its distances from the left and from the top.
 pub(super) type Point = [f64; 2];

@@ -10,8 +10,8 @@ use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::id::{InstanceId, MessageId};
-use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::id::{InstanceId, MessageId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 
 /// The messages that move in the picture.
 #[derive(Clone, Debug, Default)]

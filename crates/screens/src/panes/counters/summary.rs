@@ -3,7 +3,7 @@
 use crate::widgets::draw::counts;
 use epaxos_observe::metrics::series::Series;
 use epaxos_observe::view::View;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::message::MessageKind;
 
 /// One kind, a request with its reply, or all kinds without a row of their own.
 pub(super) struct SummaryRow {

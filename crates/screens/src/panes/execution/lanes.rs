@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_observe::view::View;
 use epaxos_observe::view::edges::{EdgeLimits, dependencies};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The lanes of the visible rows, as text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use crate::panes::pane::ListFilter;
 use crate::widgets::list::ListState;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// The list of instances and the position in it. It shows the instances that one replica has
 /// executed, in its execution order, and then by name the other instances that this replica knows.

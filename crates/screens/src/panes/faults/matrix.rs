@@ -12,7 +12,7 @@ use crate::model::context::Context;
 use crate::widgets::draw::clock;
 use crate::widgets::draw::members;
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The width of a row's name with its mark.
 const LABEL: usize = 5;

@@ -9,7 +9,7 @@ use epaxos_core::script::words::delay_word;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the number of faulty links and of replicas that are down.
 pub(crate) fn in_short(cx: &Context) -> String {

@@ -12,9 +12,9 @@ use crate::model::context::Context;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::edges::{EdgeLimits, dependencies};
 use epaxos_observe::view::interference::AccessedKeys;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// Returns the end of the title: the size of the selected component, unless the picture `is_told` itself.
 pub(super) fn component(picture: &GraphPicture, is_told: bool) -> String {

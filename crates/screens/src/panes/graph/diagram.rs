@@ -21,7 +21,7 @@ use crate::model::context::{Context, Severity};
 use crate::panes::graph::border;
 use crate::panes::pane::Placement;
 use crate::widgets::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// The picture of the graph. The pane lays it out when it draws it, and keeps it until its input
 /// changes: reports can arrive far more often than frames.

@@ -4,7 +4,7 @@
 use crate::widgets::list::ListState;
 use epaxos_observe::view::View;
 use epaxos_observe::view::component_search::{ComponentSearch, SearchMove};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// A view of the graph.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

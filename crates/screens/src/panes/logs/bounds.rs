@@ -7,8 +7,8 @@ use crate::cells::text;
 use crate::model::context::Context;
 use crate::panes::logs::column::Column;
 use epaxos_observe::view::{InstanceView, ReplicaView, View};
-use epaxos_protocol::epoch::{Standing, member_list};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::epoch::{Standing, member_list};
+use epaxos_protocol::terms::id::InstanceId;
 
 /// Returns how many of these rows lie above the logs: the start of the epoch, and as much of the
 /// previous one as the present logs leave room for.

@@ -7,8 +7,8 @@ use std::ops::Range;
 
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::ReplicaView;
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 
 /// The list of one replica. An executed instance has its position in the order of execution, so the
 /// positions of different replicas can be compared.

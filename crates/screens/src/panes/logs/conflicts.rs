@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::model::context::Context;
 use epaxos_observe::view::InstanceView;
 use epaxos_observe::view::interference::AccessedKeys;
-use epaxos_protocol::command::{Key, Payload};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::command::{Key, Payload};
+use epaxos_protocol::terms::id::InstanceId;
 
 /// Marks an entry that interferes with the selected instance.
 pub(super) const MARK: &str = "•";

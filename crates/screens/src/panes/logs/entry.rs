@@ -9,9 +9,9 @@ use crate::model::context::Context;
 use crate::panes::logs::conflicts::{Conflicts, MARK};
 use epaxos_observe::view::InstanceView;
 use epaxos_observe::view::interference::namesake;
-use epaxos_protocol::command::{Operation, Payload};
-use epaxos_protocol::id::InstanceId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::{Operation, Payload};
+use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::instance::Phase;
 
 /// The form of all entries of a frame. One form keeps equal entries equal.
 pub(super) struct Form<'a> {
@@ -126,7 +126,7 @@ fn command(payload: &Payload, beside: Option<&Payload>, is_short: bool) -> [Stri
         _ if command.is_sweep() => command.to_string(),
         Operation::Put(key, value) => {
             let written = |bytes: &[u8]| match bytes.len() {
-                ..=TEXT_MAX => epaxos_protocol::command::text(bytes),
+                ..=TEXT_MAX => epaxos_protocol::terms::command::text(bytes),
                 length => format!("<{length} bytes>"),
             };
             let (key, value) = (written(key.as_bytes()), written(value));

@@ -14,8 +14,8 @@ use crate::panes::logs::conflicts::MARK;
 use crate::panes::pane::Placement;
 use crate::widgets::draw::{framed_view, legend, members, room_for_remark};
 use epaxos_analysis::check::Property;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::rules::removed::RemovedRule;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Draws the frame, and explains the letters and the marks of the entries unless the logs are empty.
 pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &Context) {

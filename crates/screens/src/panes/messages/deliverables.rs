@@ -6,8 +6,8 @@ use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// A row of the list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

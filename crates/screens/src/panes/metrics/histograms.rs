@@ -9,7 +9,7 @@ use crate::model::context::Context;
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_observe::metrics::series::Stage;
 use epaxos_observe::text::count::noun;
-use epaxos_protocol::instance::Path;
+use epaxos_protocol::terms::instance::Path;
 
 /// The rows of the latencies.
 const STAGES: [(&str, Stage); 6] = [

@@ -20,11 +20,11 @@ use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::events::results::brief;
 use epaxos_observe::events::trace::reach;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::epoch::member_list;
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::epoch::member_list;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::Envelope;
 
 /// Draws as many events as fit, from the first visible one.
 pub(crate) fn render(buffer: &mut Buffer, area: Rect, diagram: &Diagram) {

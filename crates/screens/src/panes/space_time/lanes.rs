@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 
 use crate::panes::space_time::rows::SpaceTime;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The columns of the lanes, for one size of the pane.
 #[derive(Clone, Debug)]

@@ -5,10 +5,10 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::view::View;
 use epaxos_observe::view::members::replaced_membership;
-use epaxos_protocol::epoch::{Membership, Standing};
 use epaxos_protocol::event::ChangeEvent;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::epoch::{Membership, Standing};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The replicas that are down, and the line of each one while it is up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::Flight;
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 pub(crate) use crate::panes::space_time::lifelines::Down;
 

@@ -6,8 +6,8 @@ use epaxos_analysis::explain::proposal;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::view::View;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
-use epaxos_protocol::instance::{Path, Phase};
-use epaxos_protocol::message::{ChangeMessage, Envelope, Message, MessageKind};
+use epaxos_protocol::terms::instance::{Path, Phase};
+use epaxos_protocol::terms::message::{ChangeMessage, Envelope, Message, MessageKind};
 
 /// Returns the possible labels for the arrow of a message, the most detailed first. A label shows
 /// all attributes or none.

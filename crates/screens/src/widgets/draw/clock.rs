@@ -7,7 +7,7 @@ use crate::model::context::Context;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Formats the time that a replica has measured between two steps. If the speed has changed in between, only
 /// the replica's clock knows it, and the text says so.

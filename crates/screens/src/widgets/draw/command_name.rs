@@ -2,8 +2,8 @@
 
 use crate::model::context::Context;
 use epaxos_observe::view::interference::namesake;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// Returns the command that the story names, and the number of further ones.
 pub(crate) fn of(id: InstanceId, payload: &Payload, cx: &Context) -> String {

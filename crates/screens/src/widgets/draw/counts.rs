@@ -9,8 +9,8 @@ use crate::cells::theme::Theme;
 use crate::model::context::Context;
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_observe::view::View;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::message::MessageKind;
 
 /// The sum of all replicas, and then the count of each. `None` is unknown.
 pub(crate) type Counts = Vec<Option<u64>>;

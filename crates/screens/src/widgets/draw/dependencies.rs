@@ -3,9 +3,9 @@
 use crate::cells::graph::relation::named;
 use epaxos_analysis::explain::proposal;
 use epaxos_observe::view::View;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::{Message, MessageKind};
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::message::{Message, MessageKind};
 
 /// Formats the dependencies that the replica `at` has, for a table. A word replaces the rows that end
 /// with a truncated instance, or with the start of the epoch.

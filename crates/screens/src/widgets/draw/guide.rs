@@ -6,7 +6,7 @@ use crate::widgets::draw::values;
 use crate::widgets::draw::values::KEY;
 use crate::widgets::draw::welcome::WRITE;
 use epaxos_protocol::event::TimerKind;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The start of a sentence, and the line that it ends with.
 type Hint = (&'static str, String);

@@ -1,7 +1,7 @@
 //! An instance as plain text, for the clipboard.
 
 use epaxos_observe::view::View;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Returns an instance with its state at each replica, one replica a line. None if no replica knows
 /// the instance.

@@ -8,7 +8,7 @@ use ratatui::widgets::Clear;
 use crate::cells::area::take_bottom;
 use crate::cells::theme::Theme;
 use crate::widgets::draw::phases::COUNTED;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 
 /// Draws a legend at the right end of the lower edge, if it fits.
 pub(crate) fn render(frame: &mut Frame, mut area: Rect, legend: Line) {

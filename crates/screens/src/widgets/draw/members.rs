@@ -5,7 +5,7 @@ use ratatui::style::Style;
 use crate::model::context::Context;
 use epaxos_observe::view::epochs::MemberState;
 use epaxos_protocol::event::ChangeEvent;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the part of a replica in a change as a word, with its style. `None` if it has no part.
 pub(crate) fn state(cx: &Context, id: ReplicaId) -> Option<(String, Style)> {

@@ -7,9 +7,9 @@ use ratatui::text::Span;
 use crate::cells::text::{brief, number};
 use crate::cells::theme::Theme;
 use crate::model::context::Context;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::message::MessageKind;
 
 /// The phases with a column each.
 pub(crate) const COUNTED: [Phase; 4] =

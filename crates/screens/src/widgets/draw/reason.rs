@@ -3,10 +3,10 @@
 use crate::model::context::Context;
 use crate::model::context::neighbourhood::observer;
 use epaxos_observe::view::{InstanceView, View};
-use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, SlowPathReason};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::command::Payload;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::instance::Phase;
 
 /// Returns the reason for the state of the selected instance in one sentence.
 pub fn in_short(cx: &Context) -> Option<String> {

@@ -9,8 +9,8 @@ use crate::model::context::{Context, reach};
 use epaxos_core::script::stepping::next_to_wake;
 use epaxos_observe::view::View;
 use epaxos_observe::view::epochs::MemberState;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Returns the sentence, if the cluster needs one.
 pub(crate) fn sentence(cx: &Context) -> Option<String> {

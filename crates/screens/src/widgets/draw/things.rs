@@ -10,7 +10,7 @@ use crate::widgets::draw::values::KEY;
 use crate::widgets::draw::{situation, welcome};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.
 pub(crate) fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {

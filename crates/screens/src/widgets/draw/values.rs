@@ -1,7 +1,7 @@
 //! The key and the values of the writes that the screen offers.
 
 use epaxos_observe::view::View;
-use epaxos_protocol::command::Operation;
+use epaxos_protocol::terms::command::Operation;
 
 /// Returns a number above those that the key has, and those that are on their way to it.
 pub(super) fn next(view: &View) -> u64 {

@@ -1,6 +1,6 @@
 //! Reads the dashboard off the screen, in the dark theme.
 
-use epaxos_protocol::instance::Phase;
+use epaxos_protocol::terms::instance::Phase;
 use epaxos_screens::cells::glyphs::BARS;
 use epaxos_screens::cells::theme::Theme;
 use ratatui::buffer::Cell;

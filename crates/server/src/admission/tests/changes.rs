@@ -1,8 +1,8 @@
 //! Handshakes across changes of the members.
 
 use super::*;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::epoch::{Epoch, Member, Standing};
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::epoch::{Epoch, Member, Standing};
 
 fn follow(replica: &PeerAdmission, own: Membership) {
     replica.follow(Arc::new(own), &replica.identity().endpoints);

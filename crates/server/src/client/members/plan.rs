@@ -2,10 +2,10 @@
 
 use crate::client::members::words::absence;
 use crate::client::survey::Survey;
-use crate::net::members::MemberState;
-use epaxos_protocol::epoch::{Incarnation, Member};
+use crate::net::client::members::MemberState;
 use epaxos_protocol::feasibility::Refusal;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::epoch::{Incarnation, Member};
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// What an operator asks for.
 #[derive(Clone, Debug)]

@@ -1,8 +1,8 @@
 //! Describes the answers of a survey.
 
 use crate::client::survey::{Survey, SurveyAnswer};
-use crate::net::members::MemberState;
-use epaxos_protocol::id::ReplicaId;
+use crate::net::client::members::MemberState;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the state of a member in one word, and the details.
 pub fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<String>) {
@@ -48,11 +48,11 @@ pub fn silence(survey: &Survey) -> String {
 
 #[cfg(test)]
 mod tests {
-    use epaxos_protocol::epoch::Membership;
+    use epaxos_protocol::terms::epoch::Membership;
 
     use super::*;
-    use crate::net::handshake::LogIncarnation;
-    use crate::net::handshake::history::Roster;
+    use crate::net::peers::handshake::LogIncarnation;
+    use crate::net::peers::handshake::history::Roster;
 
     #[test]
     fn a_member_that_withholds_says_so() {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::live::cluster::LiveCluster;
-use crate::net::batching::Batching;
+use crate::net::service::batching::Batching;
 use epaxos_observe::control::burst::Writes;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::error::ControlError;

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use crate::live::cluster::LiveCluster;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::stepwise::Stepwise;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 
 impl LiveCluster {
     /// Returns the time on the clock of the load.

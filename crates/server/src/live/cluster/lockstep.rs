@@ -6,8 +6,8 @@ use crate::replica::driver::UserOperation;
 use epaxos_observe::control::delays::Delays;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::stepwise::Stepwise;
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::MessageId;
+use epaxos_protocol::terms::time::Time;
 
 /// The state of a cluster in lockstep.
 #[derive(Debug, Default)]

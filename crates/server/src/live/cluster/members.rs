@@ -10,11 +10,11 @@ use crate::replica::launch::random_incarnation;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step};
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Standing};
 use epaxos_protocol::feasibility::MemberReport;
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation, Standing};
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// Fails with a sentence unless the process can run this many replicas.
 pub(super) struct RoomCheck(pub Box<dyn Fn(usize) -> Result<(), String> + Send>);

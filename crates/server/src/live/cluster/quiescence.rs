@@ -7,10 +7,10 @@ use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::in_flight::{Flight, InFlight};
-use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::{ChangeEvent, Event};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The pending activity of a cluster: messages and proposals that will have an effect without any
 /// further input. [`InFlight`] has the messages. Every event arrives before its effects, so both are
@@ -185,8 +185,8 @@ impl Quiescence {
 mod tests {
     use super::*;
     use epaxos_observe::events::cluster_event::Step;
-    use epaxos_protocol::command::{Command, Operation, Outcome};
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::terms::command::{Command, Operation, Outcome};
+    use epaxos_protocol::terms::time::Time;
 
     fn note(quiescence: &mut Quiescence, replica: u8, input: StepInput) {
         let (replica, now) = (ReplicaId(replica), Time(0));

@@ -8,14 +8,14 @@ use tokio::sync::mpsc;
 use crate::live::embedded::EmbeddedCluster;
 use crate::live::remote::RemoteCluster;
 use crate::net::client::Connection;
-use crate::net::liveness::Distance;
-use crate::net::members::{MemberState, MembersError};
+use crate::net::client::members::{MemberState, MembersError};
+use crate::net::peers::liveness::Distance;
 use crate::replica::driver::{ControlOperation, UserOperation};
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Step};
-use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The replicas of a live cluster.
 #[derive(Debug)]

@@ -6,10 +6,10 @@ use crate::replica::options::ClusterOptions;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Step, StepInput};
 use epaxos_observe::events::replay_step::ExpectedStep;
-use epaxos_protocol::command::Command;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::rules::removed::RemovedRule;
+use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The result of a rerun.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -13,8 +13,8 @@ use crate::live::cluster::replicas::LiveReplicas;
 use crate::live::cluster::{LiveCluster, LiveSubscribers};
 use crate::live::embedded::EmbeddedCluster;
 use crate::live::remote::{AttachError, AttachOptions, RemoteCluster};
-use crate::net::batching::Batching;
-use crate::net::members::is_dialable;
+use crate::net::client::members::is_dialable;
+use crate::net::service::batching::Batching;
 use crate::replica::clock::{self, Clock};
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::options::{ClusterOptions, StartError};
@@ -26,7 +26,7 @@ use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::view::View;
-use epaxos_protocol::epoch::Incarnation;
+use epaxos_protocol::terms::epoch::Incarnation;
 
 impl LiveCluster {
     /// Starts a cluster.

@@ -5,9 +5,9 @@ use std::path::Path;
 use crate::replica::options::StartError;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::{ReplicaStorage, has_data, replica_folder};
-use epaxos_protocol::epoch::Membership;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::epoch::Membership;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The replicas in the folder of a cluster that has changed its members.
 #[derive(Clone, Copy, Debug)]

@@ -19,7 +19,7 @@ use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Step};
 use epaxos_observe::events::encoding::encode;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 /// The result of a request: a preview, if the request asked for one.
 pub(super) type RequestResult = Result<Option<Box<Step>>, ControlError>;

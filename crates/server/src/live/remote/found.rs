@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use crate::client::Survey;
 use crate::live::remote::{AttachError, AttachOptions};
-use crate::net::members::MemberState;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use crate::net::client::members::MemberState;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The members at the time of attaching.
 pub(super) struct FoundMembers {

@@ -2,10 +2,10 @@
 
 use crate::live::remote::RemoteCluster;
 use crate::live::remote::connection::SessionStart;
-use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, describe};
-use epaxos_protocol::epoch::{ChangeRequest, Epoch};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use crate::net::client::members::{ANSWER_TIMEOUT, MemberState, MembersError, describe};
+use epaxos_protocol::terms::epoch::{ChangeRequest, Epoch};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 impl RemoteCluster {
     /// Appends addresses to the configured ones.

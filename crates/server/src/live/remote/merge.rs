@@ -13,9 +13,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
-use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::message::{Envelope, MessageKind};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::{MessageId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Merges events and other items of type `T`, which wait only for the events before them.
 #[derive(Debug)]
@@ -226,10 +226,10 @@ mod tests {
     use super::*;
     use epaxos_observe::events::cluster_event::{ShownState, Step};
     use epaxos_protocol::host::Restartable;
-    use epaxos_protocol::id::InstanceId;
-    use epaxos_protocol::message::{Message, Waiting};
     use epaxos_protocol::replica::Options;
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::terms::id::InstanceId;
+    use epaxos_protocol::terms::message::{Message, Waiting};
+    use epaxos_protocol::terms::time::Time;
 
     fn message(number: u64) -> Envelope {
         let id = MessageId { sender: ReplicaId(0), number, copy: 0 };

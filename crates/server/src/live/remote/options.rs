@@ -1,7 +1,7 @@
 //! How to attach to a cluster, and why that can fail.
 
 use crate::security::credentials::Credentials;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// How to attach to a cluster.
 #[derive(Clone, Debug)]

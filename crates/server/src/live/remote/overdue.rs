@@ -10,8 +10,8 @@ use tokio::time::Instant;
 
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::view::in_flight::{Flight, InFlight};
-use epaxos_protocol::id::{MessageId, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 use crate::live::remote::merge::message_of;
 
@@ -94,8 +94,8 @@ mod tests {
     use super::*;
     use epaxos_observe::events::cluster_event::{Effect, Step, StepInput};
     use epaxos_observe::network::conditions::HeldBy;
-    use epaxos_protocol::message::{ChangeMessage, Envelope, Message};
-    use epaxos_protocol::time::Time;
+    use epaxos_protocol::terms::message::{ChangeMessage, Envelope, Message};
+    use epaxos_protocol::terms::time::Time;
 
     fn message(number: u64) -> Envelope {
         let id = MessageId { sender: ReplicaId(0), number, copy: 0 };

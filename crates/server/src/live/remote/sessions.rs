@@ -15,7 +15,7 @@ use crate::replica::sessions::messages;
 use crate::replica::tasks::Tasks;
 use epaxos_observe::control::backlog::Backlog;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The sessions, and what they share.
 pub(super) struct Sessions {

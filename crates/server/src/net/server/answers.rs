@@ -13,9 +13,9 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
 use super::responder::{StreamAnswer, response};
-use crate::net::bounds::ConnectionHandle;
-use crate::net::bounds::budget::Charge;
-use crate::net::bounds::calls::UNCHARGED_MAX;
+use crate::net::service::bounds::ConnectionHandle;
+use crate::net::service::bounds::budget::Charge;
+use crate::net::service::bounds::calls::UNCHARGED_MAX;
 use crate::net::wire;
 
 /// The answers of one stream. The transport takes them when it has room.

@@ -8,14 +8,14 @@ use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 use tracing::info;
 
-use crate::net::backup_file::{BackupHeader, BackupItem, BackupWriter};
+use crate::net::formats::backup_file::{BackupHeader, BackupItem, BackupWriter};
 use crate::net::monitor::MonitorHost;
 use crate::net::server::moment::{new_moment, while_read};
 use crate::net::server::{Service, admitted_call};
 use crate::net::wire::backup_server::{Backup, BackupServer};
 use crate::net::wire::{TakeRequest, TakeResponse};
-use epaxos_protocol::command::Listing;
 use epaxos_protocol::replica::{CopyOrder, CopySize};
+use epaxos_protocol::terms::command::Listing;
 
 /// The Backup service of one replica.
 pub(super) struct BackupService<C> {

@@ -9,8 +9,8 @@ use http_body::Body as _;
 use tonic::Code;
 use tonic::body::Body;
 
-use crate::net::bulk::Heartbeats;
-use crate::net::framing::MessageSplitter;
+use crate::net::formats::framing::MessageSplitter;
+use crate::net::peers::bulk::Heartbeats;
 
 /// Why the receiver rejects a stream.
 pub(super) type ChunkError = Box<dyn Error + Send + Sync>;

@@ -2,7 +2,7 @@
 //!
 //! tonic's own server sets a timer for the deadline of each call, outside all layers, and answers
 //! CANCELLED when it fires. On a busy machine it sometimes fired before the timer of
-//! [`Deadlines`](crate::net::deadline::Deadlines). Here only `Deadlines` ends calls.
+//! [`Deadlines`](crate::net::service::deadline::Deadlines). Here only `Deadlines` ends calls.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -20,10 +20,10 @@ use tonic::transport::server::Connected;
 use tower::{Service, ServiceExt};
 use tracing::debug;
 
-use crate::net::bounds::accept::ServerConnection;
-use crate::net::bounds::secure::complete_handshake;
-use crate::net::bounds::{ConnectionHandle, Limits};
-use crate::net::limits::FRAME_MAX;
+use crate::net::formats::limits::FRAME_MAX;
+use crate::net::service::bounds::accept::ServerConnection;
+use crate::net::service::bounds::secure::complete_handshake;
+use crate::net::service::bounds::{ConnectionHandle, Limits};
 use crate::security::credentials::Credentials;
 use crate::world;
 

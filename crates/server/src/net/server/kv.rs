@@ -10,15 +10,16 @@ use super::moment::{new_moment, while_read};
 use super::responder::Charged;
 use super::watch::{PendingWatch, WatchReceiver, WatchResponses};
 use super::{Service, admitted_call};
-use crate::net::batching::Batching;
-use crate::net::bounds::calls::AdmittedCall;
-use crate::net::convert::{ClientRequest, InvalidMessage};
+use crate::net::formats::convert::{ClientRequest, InvalidMessage};
+use crate::net::service::batching::Batching;
+use crate::net::service::bounds::calls::AdmittedCall;
+use crate::net::service::{heartbeat, next_number};
+use crate::net::wire;
 use crate::net::wire::kv_server::Kv;
-use crate::net::{heartbeat, next_number, wire};
-use epaxos_protocol::command::{
+use epaxos_protocol::replica::ListOrder;
+use epaxos_protocol::terms::command::{
     Key, Listing, Operation, Outcome, Page, RequestId, Transaction, Value, shown,
 };
-use epaxos_protocol::replica::ListOrder;
 use tokio::sync::oneshot;
 
 impl<C: Send + 'static> Service<C> {

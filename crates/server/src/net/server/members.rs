@@ -2,13 +2,13 @@
 
 use tonic::{Request, Response, Status};
 
-use crate::net::convert::change::read_members;
-use crate::net::members::MembersError;
+use crate::net::client::members::MembersError;
+use crate::net::formats::convert::change::read_members;
 use crate::net::monitor::MonitorService;
 use crate::net::wire;
 use crate::net::wire::members_server::Members;
-use epaxos_protocol::epoch::ChangeRequest;
-use epaxos_protocol::id::REPLICAS_MAX;
+use epaxos_protocol::terms::epoch::ChangeRequest;
+use epaxos_protocol::terms::id::REPLICAS_MAX;
 
 #[tonic::async_trait]
 impl Members for MonitorService {

@@ -8,12 +8,12 @@ use futures::{Stream, StreamExt};
 use tokio::sync::mpsc;
 use tonic::Status;
 
-use crate::net::batching::Batching;
-use crate::net::bounds::calls::AdmittedCall;
-use crate::net::convert::ClientRequest;
+use crate::net::formats::convert::ClientRequest;
 use crate::net::server::Service;
+use crate::net::service::batching::Batching;
+use crate::net::service::bounds::calls::AdmittedCall;
 use crate::world;
-use epaxos_protocol::command::{Listing, RequestId};
+use epaxos_protocol::terms::command::{Listing, RequestId};
 
 /// Returns a new request for the list that marks a moment.
 pub(super) fn new_moment() -> Result<RequestId, Status> {

@@ -7,13 +7,13 @@ use tokio::sync::mpsc;
 use tokio::sync::oneshot;
 use tonic::Status;
 
-use crate::net::bounds::ConnectionHandle;
-use crate::net::bounds::budget::Charge;
-use crate::net::bounds::calls::UNCHARGED_MAX;
-use crate::net::convert::ClientRequest;
+use crate::net::formats::convert::ClientRequest;
+use crate::net::service::bounds::ConnectionHandle;
+use crate::net::service::bounds::budget::Charge;
+use crate::net::service::bounds::calls::UNCHARGED_MAX;
 use crate::net::wire;
-use epaxos_protocol::command::Outcome;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::Outcome;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// A client's request, with the responder for its answer.
 #[derive(Debug)]
@@ -149,7 +149,7 @@ pub(super) fn response(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::net::bounds::{Bounds, Limits};
+    use crate::net::service::bounds::{Bounds, Limits};
 
     #[tokio::test]
     async fn a_responder_is_closed_when_its_stream_has_ended() {

@@ -13,9 +13,10 @@ use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::timeout;
 use tonic::Status;
 
-use crate::net::{heartbeat, wire};
-use epaxos_protocol::command::Key;
+use crate::net::service::heartbeat;
+use crate::net::wire;
 use epaxos_protocol::node::WatchUpdate;
+use epaxos_protocol::terms::command::Key;
 
 /// The responses of a watch.
 pub(crate) type WatchResponses = BoxStream<'static, Result<wire::WatchResponse, Status>>;

@@ -1,16 +1,16 @@
 //! The control operations of users and scripts on one replica and its gate.
 
-use crate::net::handshake::history::Footprint;
-use crate::net::trouble::Trouble;
+use crate::net::peers::handshake::history::Footprint;
+use crate::net::service::trouble::Trouble;
 use crate::replica::driver::Driver;
 use crate::replica::driver::operation::{ControlOperation, UserOperation};
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::step::{Step, StepInput};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::host::step::{Step, StepInput};
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 type Controlled = Result<(), ControlError>;
 

@@ -2,17 +2,17 @@
 
 use tracing::warn;
 
-use crate::net::link::PeerLink;
+use crate::net::peers::link::PeerLink;
 use crate::net::server::{PendingRequest, Responder};
-use crate::net::throttle::Throttle;
+use crate::net::service::throttle::Throttle;
 use crate::replica::backpressure::{Arrival, WaitingRequests, size};
 use crate::replica::driver::Driver;
 use crate::replica::send_window::{SendWindow, WINDOW_MIN};
-use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::instance::Instance;
 use epaxos_protocol::node::{Grouping, Request};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::instance::Instance;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 #[derive(Debug, Default)]
 pub(super) struct FlowControl {
@@ -26,7 +26,7 @@ pub(super) struct FlowControl {
     counted: Option<(u64, u64)>,
     /// The bytes of the requests that the node has received, and not proposed yet.
     unproposed: u64,
-    /// See [`Flow::received`](crate::net::pulse::Flow::received).
+    /// See [`Flow::received`](crate::net::peers::pulse::Flow::received).
     pub received: [u64; REPLICAS_MAX],
 }
 

@@ -1,21 +1,21 @@
 //! Hedged requests: a client that gets no answer in time sends the same request to a further replica.
 //!
 //! Under overload all answers are late. If each replica proposed its copy, the load would multiply, and the answers
-//! would stay late. Replicas therefore exchange [claims](crate::net::claims), and the later copies wait.
+//! would stay late. Replicas therefore exchange [claims](crate::net::service::claims), and the later copies wait.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::net::claims::{Claim, RequestHash};
-use crate::net::convert::ClientRequest;
-use crate::net::link::{PeerLink, TRACKED_BYTES};
-use crate::net::reachability::PROBE_INTERVAL;
+use crate::net::formats::convert::ClientRequest;
+use crate::net::peers::link::{PeerLink, TRACKED_BYTES};
+use crate::net::peers::reachability::PROBE_INTERVAL;
+use crate::net::service::claims::{Claim, RequestHash};
 use crate::replica::backpressure::{Arrival, WaitingRequests, is_awaited, size};
 use crate::replica::driver::Driver;
-use epaxos_protocol::command::Command;
 use epaxos_protocol::node::Grouping;
+use epaxos_protocol::terms::command::Command;
 
 #[derive(Debug, Default)]
 pub(super) struct Hedges {

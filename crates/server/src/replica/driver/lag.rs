@@ -2,12 +2,12 @@
 
 use std::collections::VecDeque;
 
-use crate::net::pulse::{Flow, Progress, Role};
-use crate::net::reachability::PROBE_INTERVAL;
+use crate::net::peers::pulse::{Flow, Progress, Role};
+use crate::net::peers::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Replica;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::ReplicaId;
 
 /// The progress of a replica in its last rounds, oldest first.
 #[derive(Debug, Default)]

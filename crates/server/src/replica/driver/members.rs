@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use crate::net::handshake::Rejection;
-use crate::net::link::PeerLink;
-use crate::net::liveness::Distance;
-use crate::net::members::MemberState;
-use crate::net::reachability::Contact;
-use crate::net::trouble::Trouble;
+use crate::net::client::members::MemberState;
+use crate::net::peers::handshake::Rejection;
+use crate::net::peers::link::PeerLink;
+use crate::net::peers::liveness::Distance;
+use crate::net::peers::reachability::Contact;
+use crate::net::service::trouble::Trouble;
 use crate::replica::driver::Driver;
 use crate::replica::links::{Linker, needed};
 use crate::replica::status::Vitals;
-use epaxos_protocol::epoch::{Epoch, Incarnation, Membership, Standing, member_list};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::message::Envelope;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::epoch::{Epoch, Incarnation, Membership, Standing, member_list};
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// The state that the links have last followed.
 #[derive(Debug, Default)]

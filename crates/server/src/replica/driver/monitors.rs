@@ -10,7 +10,7 @@ use crate::replica::driver::operation::{MonitorAction, UserOperation};
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 
 /// The monitors in other processes, and what ends with them.
 #[derive(Debug, Default)]

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::net::handshake::history::Footprint;
-use crate::net::members::MemberState;
-use crate::net::trouble::Trouble;
+use crate::net::client::members::MemberState;
+use crate::net::peers::handshake::history::Footprint;
+use crate::net::service::trouble::Trouble;
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::stats::ReplicaStats;
 use crate::replica::status::ReplicaStatus;
@@ -15,13 +15,13 @@ use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::Step;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::command::{Page, RequestId};
-use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::message::SnapshotContent;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{CopyOrder, ListOrder};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::command::{Page, RequestId};
+use epaxos_protocol::terms::epoch::{ChangeRequest, Incarnation};
+use epaxos_protocol::terms::id::MessageId;
+use epaxos_protocol::terms::message::SnapshotContent;
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// A control operation on a replica, from a user or a script.
 #[derive(Debug)]

@@ -10,8 +10,8 @@ use crate::replica::subscribers::Behind;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_protocol::host::step::{ShownState, StepInput};
 use epaxos_protocol::node::{MessageGate, NodeReport};
-use epaxos_protocol::step::{ShownState, StepInput};
 
 impl Driver {
     pub(super) fn report(&mut self, report: NodeReport) {

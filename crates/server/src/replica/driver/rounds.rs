@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::net::link::PeerLink;
-use crate::net::pulse::{Flow, Pulse, Role};
-use crate::net::reachability::PROBE_INTERVAL;
+use crate::net::peers::link::PeerLink;
+use crate::net::peers::pulse::{Flow, Pulse, Role};
+use crate::net::peers::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
 use crate::replica::driver::lag::ProgressHistory;
 use crate::replica::driver::stragglers::Blockers;
 use crate::replica::neighbours::{Neighbours, count};
 use crate::replica::status::Vitals;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::node::MessageGate;
 use epaxos_protocol::replica::Replica;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::terms::time::Time;
 
 /// What the rounds have found. Each number says for how many of them something has lasted.
 #[derive(Debug, Default)]

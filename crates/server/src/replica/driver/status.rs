@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use crate::net::health::Health;
-use crate::net::link::PeerLink;
-use crate::net::pulse::Flow;
-use crate::net::reachability::Contact;
+use crate::net::peers::link::PeerLink;
+use crate::net::peers::pulse::Flow;
+use crate::net::peers::reachability::Contact;
+use crate::net::service::health::Health;
 use crate::replica::driver::Driver;
 use crate::replica::stats::ReplicaStats;
 use crate::replica::status::ReplicaStatus;
-use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::log_size::LogSize;
-use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
+use epaxos_protocol::state::log_size::LogSize;
+use epaxos_protocol::terms::attributes::Dependencies;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 impl Driver {
     /// Returns the state of the replica.

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use tracing::warn;
 
-use crate::net::reachability::PROBE_INTERVAL;
+use crate::net::peers::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::time::Time;
 
 /// For how many rounds each instance has blocked the own commands in its present ballot.
 pub(super) type Blockers = BTreeMap<(InstanceId, Ballot), u32>;

@@ -6,7 +6,7 @@ use tokio::time::Instant;
 use tracing::info;
 
 use crate::replica::driver::Driver;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::time::Time;
 
 impl Driver {
     /// Proposes a compaction if the records of named writes take room from the quota.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 use tonic::Status;
 
-use crate::net::health::Health;
 use crate::net::server::{PendingWatch, WatchSender};
+use crate::net::service::health::Health;
 use crate::replica::driver::Driver;
 use epaxos_protocol::node::{WatchId, WatchRefusal, WatchUpdate};
 

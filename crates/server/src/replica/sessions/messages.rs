@@ -8,7 +8,7 @@ use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use epaxos_observe::events::encoding::FORMAT;
 use epaxos_observe::network::conditions::NetworkConditions;
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 /// Returns the version of these messages. Both ends of a session need the same.
 pub(crate) fn format() -> String {

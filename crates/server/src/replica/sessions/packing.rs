@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::replica::sessions::messages::MonitorReport;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
 use epaxos_observe::events::encoding::{decode, encode};
-use epaxos_protocol::command::{Command, Payload};
 use epaxos_protocol::event::{Event, StatusChange};
-use epaxos_protocol::message::{Accept, Commit, Message, PreAccept};
+use epaxos_protocol::terms::command::{Command, Payload};
+use epaxos_protocol::terms::message::{Accept, Commit, Message, PreAccept};
 
 /// Reports whose batches are stored separately.
 #[derive(Serialize, Deserialize)]
@@ -104,8 +104,8 @@ mod tests {
     use epaxos_core::sim::cluster::SimulatedCluster;
     use epaxos_observe::control::cluster::Cluster;
     use epaxos_observe::events::cluster_event::ClusterConfig;
-    use epaxos_protocol::command::Operation;
-    use epaxos_protocol::id::ReplicaId;
+    use epaxos_protocol::terms::command::Operation;
+    use epaxos_protocol::terms::id::ReplicaId;
 
     /// Returns the steps of two conflicting commands with 100 kB each.
     fn reports() -> Vec<MonitorReport> {

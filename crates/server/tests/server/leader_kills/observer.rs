@@ -6,11 +6,11 @@ use epaxos_analysis::check::Checker;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
 use epaxos_observe::view::View;
-use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::instance;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance;
+use epaxos_protocol::terms::message::MessageKind;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 

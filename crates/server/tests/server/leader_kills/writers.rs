@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_protocol::command::RequestId;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::terms::command::RequestId;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::live::embedded::EmbeddedCluster;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;

@@ -6,12 +6,12 @@ use postcard::Error::DeserializeUnexpectedEnd;
 use serde::Deserialize;
 
 use crate::timeline::packed::Allowance;
-use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Client, Command, Key, Operation, Payload, RequestId, Value};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase, Proposal};
-use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
+use epaxos_protocol::terms::command::{Client, Command, Key, Operation, Payload, RequestId, Value};
+use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::{Path, Phase, Proposal};
+use epaxos_protocol::terms::quorum::ReplicaSet;
+use epaxos_protocol::terms::time::Time;
 
 /// A value, or the reason why the bytes contain none.
 pub(crate) type Parsed<T> = Result<T, String>;

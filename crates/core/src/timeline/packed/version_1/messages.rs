@@ -1,13 +1,13 @@
 //! Reads the messages of version 1.
 
 use crate::timeline::packed::version_1::cursor::{Parsed, PostcardCursor};
-use epaxos_protocol::id::MessageId;
-use epaxos_protocol::message::{
+use epaxos_protocol::terms::id::MessageId;
+use epaxos_protocol::terms::message::{
     Accept, AcceptReply, Commit, Conflict, Envelope, Executed, Fetch, FetchSnapshot, Message, Nack,
     PreAccept, PreAcceptReply, Recover, RecoverReply, SnapshotContent, SnapshotPart,
     SnapshotProgress, Truncated, Validate, ValidateReply, Waiting,
 };
-use epaxos_protocol::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
+use epaxos_protocol::terms::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
 
 impl PostcardCursor<'_> {
     pub(crate) fn envelope(&mut self) -> Parsed<Envelope> {

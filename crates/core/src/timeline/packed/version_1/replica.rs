@@ -3,25 +3,25 @@
 use std::collections::BTreeMap;
 
 use crate::timeline::packed::version_1::cursor::{Parsed, PostcardCursor};
-use epaxos_protocol::command::{Command, Outcome, RequestId};
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::host::Restartable;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::image::{
     AttemptImage, DistanceImage, FetchImage, IncomingImage, KeyImage, KeysImage, OutgoingImage,
     PeerImage, RecoveryImage, ReplicaImage, RequestImage, RunningImage, StageImage, StoreImage,
 };
-use epaxos_protocol::instance::Instance;
-use epaxos_protocol::journal::{LogProgress, StoredContents};
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::log_size::LogSize;
-use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::replica::{Options, ReplyOn, Timeouts};
-use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::recovery::Validation;
-use epaxos_protocol::stored_writes::StoredWrites;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::state::journal::{LogProgress, StoredContents};
+use epaxos_protocol::state::log_size::LogSize;
+use epaxos_protocol::state::retention::Retention;
+use epaxos_protocol::store::kv::Store;
+use epaxos_protocol::terms::command::{Command, Outcome, RequestId};
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::instance::Instance;
+use epaxos_protocol::terms::quorum::Quorums;
+use epaxos_protocol::terms::stored_writes::StoredWrites;
+use epaxos_protocol::terms::time::Time;
 
 /// The fields of an instance ID.
 type PlainId = (u8, u64);

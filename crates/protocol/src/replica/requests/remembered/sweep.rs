@@ -11,12 +11,12 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use crate::command::Sweep;
-use crate::command::{Client, Command, Key};
 use crate::replica::requests::remembered::RequestOutcomes;
 use crate::replica::requests::writes::{Ceilings, DroppedNumbers};
 use crate::rules::Rules;
-use crate::thresholds::{Threshold, Thresholds};
+use crate::terms::command::Sweep;
+use crate::terms::command::{Client, Command, Key};
+use crate::util::thresholds::{Threshold, Thresholds};
 
 /// Tells whether a key has a value at present.
 pub(in crate::replica) type HasValue<'a> = &'a mut dyn FnMut(&Key) -> bool;

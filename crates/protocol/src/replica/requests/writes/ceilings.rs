@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::replica::requests::writes::swept::group;
 use crate::replica::requests::writes::{Older, Writes};
-use crate::thresholds::{Threshold, Thresholds};
+use crate::util::thresholds::{Threshold, Thresholds};
 
 /// For each client, at least the highest of its numbers that is swept, or that the next sweep or compaction may drop.
 ///

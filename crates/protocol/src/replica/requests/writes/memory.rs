@@ -1,8 +1,8 @@
 //! Estimates the memory of a record, for the quota of the store.
 
-use crate::command::{Client, Operation, RequestId};
 use crate::replica::requests::writes::{Write, Writes};
-use crate::stored_writes::KEPT_READ_BYTES_MAX;
+use crate::terms::command::{Client, Operation, RequestId};
+use crate::terms::stored_writes::KEPT_READ_BYTES_MAX;
 
 /// The memory of the few writes in a short record. The quota counts it with the key.
 const SHORT_BYTES: u64 = 256;

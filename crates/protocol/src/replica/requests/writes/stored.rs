@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::command::Key;
 use crate::replica::requests::numbers::Numbers;
 use crate::replica::requests::writes::{Older, UsedNumbers, Watermark, Write, Writes};
-use crate::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
-use crate::validity::COUNT_MAX;
+use crate::state::validity::COUNT_MAX;
+use crate::terms::command::Key;
+use crate::terms::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
 
 impl StoredWrites {
     /// Returns whether this is a possible record: no two clients have the same age, and no ranges

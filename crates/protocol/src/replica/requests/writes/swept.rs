@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::command::Key;
-use crate::fnv::{OFFSET, fnv};
 use crate::replica::requests::writes::dropped::UsedRange;
 use crate::replica::requests::writes::{Ceilings, Older, Writes};
-use crate::stored_writes::StoredWrites;
-use crate::thresholds::Thresholds;
+use crate::terms::command::Key;
+use crate::terms::stored_writes::StoredWrites;
+use crate::util::fnv::{OFFSET, fnv};
+use crate::util::thresholds::Thresholds;
 
 /// The numbers that clients may have used for keys whose records are dropped. The set only grows.
 ///

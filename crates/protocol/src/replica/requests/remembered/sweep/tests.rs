@@ -1,13 +1,13 @@
-use crate::command::{Command, Operation, Outcome, RequestId, Sweep, Transaction};
-use crate::fnv::{OFFSET, fnv};
-use crate::id::ReplicaId;
-use crate::kv::Store;
 use crate::replica::DurableStore;
 use crate::replica::requests::remembered::RequestOutcomes;
 use crate::replica::requests::writes::group;
-use crate::rng::random_number;
 use crate::rules::Rules;
-use crate::thresholds::{Threshold, Thresholds};
+use crate::store::kv::Store;
+use crate::terms::command::{Command, Operation, Outcome, RequestId, Sweep, Transaction};
+use crate::terms::id::ReplicaId;
+use crate::util::fnv::{OFFSET, fnv};
+use crate::util::rng::random_number;
+use crate::util::thresholds::{Threshold, Thresholds};
 
 const ME: ReplicaId = ReplicaId(0);
 

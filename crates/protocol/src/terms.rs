@@ -1,0 +1,13 @@
+//! The terms: a `command` is decided in an `instance` with an `id` and `attributes`, by a `quorum` of an `epoch`, through
+//! `message`s. A `space` has the instances of all leaders.
+
+pub mod attributes;
+pub mod command;
+pub mod epoch;
+pub mod id;
+pub mod instance;
+pub mod message;
+pub mod quorum;
+pub mod space;
+pub mod stored_writes;
+pub mod time;
