@@ -110,10 +110,10 @@ stage_page() {
 }
 
 stage_long() {
-    local file
+    local name
     local with_searches=()
-    for file in $(git grep -l 'support/size\.rs' -- '*/main.rs'); do
-        with_searches+=(--test "$(basename "$(dirname "$file")")")
+    for name in $(git grep -l 'epaxos_testkit::size' -- '*.rs' | sed -n 's|.*tests/\([a-z_]*\)/.*|\1|p' | sort -u); do
+        with_searches+=(--test "$name")
     done
     .ci/optimized test --test '*' -- --ignored long_
     .ci/optimized test "${with_searches[@]}" --test otlp

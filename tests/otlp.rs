@@ -21,8 +21,8 @@ use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
-use crate::support::ports::Ports;
 use crate::support::processes::{Process, config};
+use epaxos_testkit::ports::Ports;
 
 mod support;
 

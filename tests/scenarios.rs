@@ -17,11 +17,12 @@ use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::remote::AttachOptions;
 use epaxos_server::net::client::members::{ANSWER_TIMEOUT, describe};
 
-use crate::support::live::start_live;
-use crate::support::ports::Ports;
 use crate::support::processes::{self, Process, RUNTIME};
-use crate::support::scenario::{self, Scenario};
-use crate::support::waiting::wait_for;
+use epaxos_testkit::live::start_live;
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::scenario;
+use epaxos_testkit::scenario::Scenario;
+use epaxos_testkit::waiting::wait_for;
 
 mod support;
 

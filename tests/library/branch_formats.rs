@@ -16,8 +16,8 @@ use epaxos_observe::events::replay_step::ReplayInput;
 use epaxos_protocol::terms::id::ReplicaId;
 use proptest::prelude::*;
 
-use crate::size::cases;
-use crate::support::actions::{Action, actions, perform};
+use epaxos_testkit::actions::{Action, actions, perform};
+use epaxos_testkit::size::cases;
 
 /// Runs the actions on three replicas. Returns the run tree and the cluster.
 fn run(actions: &[Action]) -> (RunTree, SimulatedCluster) {

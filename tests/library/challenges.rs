@@ -17,8 +17,8 @@ use epaxos_server::ClusterOptions;
 use epaxos_server::replica::standalone::Standalone;
 use fastrand::Rng;
 
-use crate::size::{scaled, seeds_from};
 use crate::support::documents;
+use epaxos_testkit::size::{scaled, seeds_from};
 
 const REMOVED: [RemovedRule; 3] =
     [RemovedRule::FreeReads, RemovedRule::NoUnion, RemovedRule::SingleBallot];

@@ -18,8 +18,8 @@ use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::images::attached_recording;
 use crate::mutations::play;
-use crate::size::{sample, scaled};
-use crate::support::mutations::members::OF_CHANGES;
+use epaxos_testkit::mutations::members::OF_CHANGES;
+use epaxos_testkit::size::{sample, scaled};
 
 /// For each mutation that random runs detect: the first number of replicas, a seed, and the violated
 /// property. [`print_first_seeds`] finds new ones.

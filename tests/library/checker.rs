@@ -17,7 +17,7 @@ use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::terms::instance::{Path, Phase, Proposal};
 use epaxos_protocol::terms::quorum::Quorums;
 
-use crate::size::cases;
+use epaxos_testkit::size::cases;
 
 const R: [ReplicaId; 3] = [ReplicaId(0), ReplicaId(1), ReplicaId(2)];
 

@@ -31,7 +31,7 @@ use epaxos_server::net::formats::convert::MessageCodec;
 use commands::Commands;
 use in_memory::{InMemoryCluster, Stage};
 
-use crate::size::sample;
+use epaxos_testkit::size::sample;
 
 /// The maximum number of allocations per instance in each stage, at an unobserved replica of five:
 /// for a single command and for a batch of a hundred.

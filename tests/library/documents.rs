@@ -24,8 +24,8 @@ use epaxos_screens::screens::key_bindings;
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, Theme};
 
 use crate::support::documents;
-use crate::support::mutations;
 use crate::tidy::packages;
+use epaxos_testkit::mutations;
 
 /// Runs the commands of an example on a new cluster. Returns the commands with their output.
 fn replay(example: &str) -> String {
@@ -298,7 +298,7 @@ fn sources(folder: &Path) -> String {
 /// The manual links to these comments instead of listing the mutations.
 #[test]
 fn each_mutation_describes_its_bug() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/mutations");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/testkit/src/mutations");
     let text = fs::read_to_string(folder.with_extension("rs")).unwrap() + &sources(&folder);
     for Rules { name, .. } in mutations::ALL.iter().chain(mutations::members::OF_CHANGES) {
         let constant = format!("Rules::{},", name.to_uppercase().replace('-', "_"));

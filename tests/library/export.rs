@@ -18,7 +18,7 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::view::View;
 
-use crate::size::sample;
+use epaxos_testkit::size::sample;
 
 /// Checks that all exports of a run match its view.
 fn check(name: &str, view: &View) {

@@ -11,9 +11,9 @@ use fastrand::Rng;
 use serde_json::Value;
 
 use crate::images::{attached_recording, random_run};
-use crate::size::scaled;
-use crate::support::faulty_disk::{FaultyDisk, Image, identity};
-use crate::support::stored_history::StoredHistory;
+use epaxos_testkit::faulty_disk::{FaultyDisk, Image, identity};
+use epaxos_testkit::size::scaled;
+use epaxos_testkit::stored_history::StoredHistory;
 
 #[path = "../support/fuzzing.rs"]
 mod targets;

@@ -6,8 +6,8 @@ use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 use epaxos_tui::tools::lesson_site;
 use proptest::prelude::*;
 
-use crate::size::{cases, sample};
 use crate::support::documents;
+use epaxos_testkit::size::{cases, sample};
 
 fn check(text: &str) -> Result<LessonReport, String> {
     let lesson = Lesson::parse(text).map_err(|error| error.to_string())?;

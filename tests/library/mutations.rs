@@ -13,10 +13,10 @@ use epaxos_protocol::host::panic_text;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
-use crate::size::sample;
-use crate::support::mutations;
-use crate::support::scenario;
-use crate::support::scenario::Scenario;
+use epaxos_testkit::mutations;
+use epaxos_testkit::scenario;
+use epaxos_testkit::scenario::Scenario;
+use epaxos_testkit::size::sample;
 
 /// For each mutation that random runs detect: the number of replicas, a seed that detects
 /// it, and the violated property. [`print_first_seeds`] finds new seeds after random runs have

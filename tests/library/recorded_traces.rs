@@ -18,8 +18,8 @@ use epaxos_tui::tools::check::{CheckReport, check};
 use epaxos_tui::tools::simulate::SimulationSearch;
 use serde_json::{Value, json};
 
-use crate::size::sample;
 use crate::support::documents;
+use epaxos_testkit::size::sample;
 
 /// Returns a simulated cluster after a script.
 fn play(replicas: usize, script: &[&str]) -> SimulatedCluster {

@@ -13,8 +13,8 @@ use epaxos_protocol::rules::Rules;
 use epaxos_screens::Row;
 use epaxos_screens::completion::{KnownNames, candidates};
 
-use crate::size::sample;
-use crate::support::mutations;
+use epaxos_testkit::mutations;
+use epaxos_testkit::size::sample;
 
 /// Returns a cluster after these commands.
 fn after(config: ClusterConfig, lines: &[&str]) -> SimulatedCluster {

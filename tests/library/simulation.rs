@@ -18,8 +18,8 @@ use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 use epaxos_tui::tools::check;
 use epaxos_tui::tools::simulate::{Failure, SimulationSearch};
 
-use crate::size::{sample, scaled};
-use crate::support::mutations;
+use epaxos_testkit::mutations;
+use epaxos_testkit::size::{sample, scaled};
 
 /// The number of runs for each cluster size.
 const RUNS: u64 = 3_000;

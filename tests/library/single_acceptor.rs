@@ -8,7 +8,7 @@ use epaxos_protocol::event::Rule;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
-use crate::support::mutations;
+use epaxos_testkit::mutations;
 
 fn search(runs: u64) -> SimulationSearch {
     SimulationSearch { single_acceptor: true, ..SimulationSearch::new(0..runs, Some(3)) }

@@ -13,7 +13,7 @@ use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::time::Time;
 use epaxos_server::ClusterOptions;
 
-use crate::size::sample;
+use epaxos_testkit::size::sample;
 
 fn five_sites(hold_after: Option<NonZeroU64>) -> ClusterOptions {
     ClusterOptions {

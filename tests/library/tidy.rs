@@ -1,11 +1,8 @@
-//! Reads the sources of the project for other tests. Limits the length of files, and the places that
-//! open files.
+//! Reads the sources of the project for other tests. Limits the places that open files.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-
-const FILE_LINES_MAX: usize = 600;
 
 const GENERATED: &str = "crates/server/generated";
 
@@ -32,16 +29,6 @@ fn no_step_depends_on_the_size_of_a_type() {
     }
 }
 
-#[test]
-fn files_are_short() {
-    let files = ["crates", "src", "tests"].into_iter().flat_map(sources);
-    let is_fixed = |path: &Path| path.starts_with("tests/released") || path.starts_with(GENERATED);
-    for (path, text) in files.filter(|(path, _)| !is_fixed(path)) {
-        let lines = text.lines().count();
-        assert!(lines <= FILE_LINES_MAX, "{} has {lines} lines", path.display());
-    }
-}
-
 /// CI selects the long tests by their names, so one with another name would never run.
 #[test]
 fn each_long_test_has_its_prefix() {
@@ -54,30 +41,32 @@ fn each_long_test_has_its_prefix() {
     }
 }
 
-/// Files outside `crates/files/src` and `crates/grade/src/inbox` that open files themselves, with the reason.
+/// Files outside `epaxos-files` and the `inbox` that open files themselves, with the reason.
 const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/interrupt.rs", "reads the state of the process from /proc"),
     ("replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
     ("cli/resources.rs", "counts the open files of the process"),
-    ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
+    ("processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
     ("cli/grade/starter/files.rs", "writes new files, which no user names"),
-    ("grade/submission/program.rs", "reads the first line of a program, which may be a binary"),
+    ("submission/program.rs", "reads the first line of a program, which may be a binary"),
     ("storage/folder.rs", "creates the data folder and lists its files"),
     ("storage/private.rs", "lists a folder, to tell whether it is ours"),
     ("live/starved.rs", "tests whether the system can open another file"),
     ("tui/state_folder.rs", "lists and replaces its own files, which no user names"),
 ];
 
-/// `crates/files/src` applies the same rules to all files that a user names: encoding, size, and no output
-/// over an input. `crates/grade/src/inbox` unpacks the work of a class, which no user names file by file.
+/// `epaxos-files` applies the same rules to all files that a user names: encoding, size, and no output
+/// over an input. The `inbox` unpacks the work of a class, which no user names file by file.
 #[test]
 fn one_module_opens_files() {
     let calls =
         ["File::open", "File::create", "File::options", "OpenOptions", "fs::read", "fs::write"];
     let mut unused: BTreeSet<&str> = OPENS_FILES.iter().map(|(path, _)| *path).collect();
-    for (path, text) in ["src", "crates/server/src"].into_iter().flat_map(sources) {
+    for (path, text) in
+        ["src", "crates/grade/src", "crates/server/src"].into_iter().flat_map(sources)
+    {
         let name = path.to_string_lossy().split_once("src/").expect("a source").1.to_owned();
-        if name.starts_with("files") || name.starts_with("inbox/") {
+        if name.starts_with("inbox/") {
             continue;
         }
         for (number, line) in

@@ -10,7 +10,7 @@ use epaxos_core::sim::simulation::{check_random_run, random_run};
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
-use crate::support::mutations;
+use epaxos_testkit::mutations;
 
 /// Returns the plan of a seed with wrong rules for the slices of a sweep.
 fn with_slice_rules(seed: u64, rules: &'static Rules) -> Plan {

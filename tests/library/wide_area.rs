@@ -14,7 +14,7 @@ use epaxos_tui::bench::wide_area::{SiteResult, WideAreaReport, measure_virtually
 use epaxos_tui::bench::workload::Workload;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
-use crate::size::scaled;
+use epaxos_testkit::size::scaled;
 
 fn nearest(name: &str) -> ClusterOptions {
     let topology = named(name).unwrap();

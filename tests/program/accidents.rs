@@ -9,9 +9,9 @@ use tokio::runtime::Runtime;
 
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
-use crate::support::waiting::wait_for;
 use crate::support::wire::GetRequest;
 use crate::support::wire::kv_client::KvClient;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 impl ProcessCluster {

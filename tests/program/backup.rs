@@ -16,7 +16,7 @@ use crate::security::run_documented;
 use crate::support::documents;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 impl ProcessCluster {

@@ -8,8 +8,8 @@ use predicates::prelude::PredicateBooleanExt;
 use predicates::str::{contains, ends_with};
 
 use crate::broken;
-use crate::support::mutations;
 use crate::support::processes::{advice_of_sim, program_path};
+use epaxos_testkit::mutations;
 
 fn program() -> Command {
     Command::new(program_path())

@@ -13,7 +13,7 @@ use predicates::str::contains;
 use serde_json::{Value, json};
 
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 impl ProcessCluster {

@@ -14,11 +14,11 @@ use tonic::transport::Endpoint;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
-use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::RUNTIME;
 use crate::support::processes::{Process, config};
-use crate::support::waiting::wait_for;
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 impl ProcessCluster {

@@ -15,12 +15,12 @@ use tokio::runtime::Runtime;
 use tonic::Code;
 use tonic::transport::{Channel, Endpoint};
 
-use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
-use crate::support::waiting::wait_for;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::{GetRequest, PutRequest};
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::waiting::wait_for;
 
 /// The history of all clients, by key.
 pub type History = BTreeMap<usize, Vec<Call>>;

@@ -15,12 +15,12 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::broken;
-use crate::support::mutations;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::RUNTIME;
 use crate::support::processes::in_shell;
 use crate::support::processes::{Process, program_path};
-use crate::support::waiting::wait_briefly;
+use epaxos_testkit::mutations;
+use epaxos_testkit::waiting::wait_briefly;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 

@@ -12,7 +12,7 @@ use tokio::runtime::Runtime;
 
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::RUNTIME;
-use crate::support::waiting::{TIMEOUT, wait_for};
+use epaxos_testkit::waiting::{TIMEOUT, wait_for};
 
 #[path = "../../examples/lock.rs"]
 #[allow(dead_code, reason = "the test takes the place of `main`")]

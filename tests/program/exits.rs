@@ -15,10 +15,10 @@ use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::ports::Ports;
 use crate::support::processes::{self, Process, in_shell, program_path};
 use crate::support::terminal::Terminal;
-use crate::support::waiting::{SHORT_TIMEOUT, wait_briefly};
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::waiting::{SHORT_TIMEOUT, wait_briefly};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 /// Starts a replica that serves its HTTP pages.

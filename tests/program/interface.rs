@@ -14,9 +14,9 @@ use epaxos_observe::text::schema::EVENTS;
 use serde_json::Value;
 
 use crate::released::{output, released};
-use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, program_path};
+use epaxos_testkit::ports::Ports;
 
 /// Returns the path of each field in a sequence of JSON values, such as `total.sends`.
 pub fn json_paths(text: &str) -> BTreeSet<String> {

@@ -23,7 +23,7 @@ use crate::deployment::{get, metrics_address};
 use crate::released::released;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
-use crate::support::waiting::{TIMEOUT, wait_for};
+use epaxos_testkit::waiting::{TIMEOUT, wait_for};
 
 /// A cluster that begins with three replicas, and has spare ports. A process is known by the index of its port.
 struct Changing {

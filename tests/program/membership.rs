@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use tonic::{Code, Status};
 
-use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::RUNTIME;
 use crate::support::processes::{Process, config};
-use crate::support::waiting::wait_for;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::{GetRequest, PutRequest};
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::waiting::wait_for;
 
 impl ProcessCluster {
     fn start_in_memory(&self, replicas: impl IntoIterator<Item = usize>) -> Vec<Process> {

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use crate::support::ports::Ports;
 use crate::support::processes::{Process, config};
-use crate::support::waiting::{TIMEOUT, wait_for};
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::waiting::{TIMEOUT, wait_for};
 use rustix::process::Signal;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");

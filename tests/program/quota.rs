@@ -14,7 +14,7 @@ use crate::deployment::{get, metrics_address};
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
 use crate::support::processes::RUNTIME;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 /// Room for ten values of [`put`], and not for eleven.

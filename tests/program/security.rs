@@ -27,11 +27,11 @@ use tonic::transport::{Channel, Endpoint, Uri};
 use tonic::{Code, Request, Status};
 
 use crate::support::documents;
-use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config, search_path};
-use crate::support::waiting::{TIMEOUT, wait_for};
 use crate::support::wire::replica_client::ReplicaClient;
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::waiting::{TIMEOUT, wait_for};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::client::objects;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 /// Repeats `status --json` until it has this exit status and its objects meet a condition.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
-use crate::support::waiting::{TIMEOUT, wait_for};
+use epaxos_testkit::waiting::{TIMEOUT, wait_for};
 use rustix::process::Signal;
 
 /// A running `propose watch`, and the number of its lines that the test has read.

@@ -17,9 +17,9 @@ use tokio::runtime::Runtime;
 
 use crate::alone;
 use crate::retry::retry_if_host_stalled;
-use crate::support::live::{set_paused, start_embedded};
 use crate::support::processes::program_path;
-use crate::support::waiting::TIMEOUT;
+use epaxos_testkit::live::{set_paused, start_embedded};
+use epaxos_testkit::waiting::TIMEOUT;
 
 fn load(call: CallMode, pace: Pace, limit: Limit) -> Load {
     let workload = Workload { keys: 100, ..Workload::default() };

@@ -13,10 +13,10 @@ use tempfile::TempDir;
 
 use crate::alone;
 use crate::broken;
-use crate::support::mutations;
-use crate::support::ports::Ports;
 use crate::support::processes;
 use crate::support::processes::program_path;
+use epaxos_testkit::mutations;
+use epaxos_testkit::ports::Ports;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 

@@ -9,9 +9,9 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::broken;
-use crate::support::mutations;
 use crate::support::processes::program_path;
 use crate::{NO_SANDBOX_OUTSIDE_LINUX, alone};
+use epaxos_testkit::mutations;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 

@@ -16,7 +16,7 @@ use epaxos_server::replica::standalone::Standalone;
 use epaxos_tui::cli;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
-use crate::support::mutations;
+use epaxos_testkit::mutations;
 
 /// The environment variable with the name of the mutation. Without it, the processes end at once.
 const MUTATION: &str = "EPAXOS_TEST_MUTATION";

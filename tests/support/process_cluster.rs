@@ -6,8 +6,8 @@ use std::process::Command;
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use super::ports::Ports;
 use super::processes::{Process, config, program_path};
+use epaxos_testkit::ports::Ports;
 
 /// The ports, the folder and the configuration of a cluster, and those of its replicas that store their state there.
 pub struct ProcessCluster {

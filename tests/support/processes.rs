@@ -17,8 +17,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::SignalKind;
 
-use super::limits;
-use super::waiting::{SHORT_TIMEOUT, TIMEOUT, wait_for, wait_within};
+use epaxos_testkit::limits;
+use epaxos_testkit::waiting::{SHORT_TIMEOUT, TIMEOUT, wait_for, wait_within};
 
 /// The runtime of the clients that call processes.
 pub static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().expect("a runtime"));

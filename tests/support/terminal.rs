@@ -16,7 +16,7 @@ use rustix::termios::{OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use tempfile::TempDir;
 
 use super::processes::{send, stop_ignoring_sighup};
-use super::waiting::{SHORT_TIMEOUT, wait_within};
+use epaxos_testkit::waiting::{SHORT_TIMEOUT, wait_within};
 
 /// A terminal. Dropping it kills its program.
 pub struct Terminal {

@@ -8,7 +8,7 @@ use epaxos_observe::view::View;
 use epaxos_protocol::terms::command::text;
 use serde_json::Value;
 
-use crate::size::sample;
+use epaxos_testkit::size::sample;
 
 /// Checks the messages in flight after each step, and the tables after the last one.
 pub fn check(name: &str, view: &View) {

@@ -12,7 +12,7 @@ use epaxos_observe::view::View;
 use epaxos_protocol::terms::command::Operation;
 use epaxos_protocol::terms::id::ReplicaId;
 
-use crate::support::scenario::Scenario;
+use epaxos_testkit::scenario::Scenario;
 
 /// Returns the final view of every scenario, with its name.
 pub fn scenarios() -> Vec<(String, View)> {

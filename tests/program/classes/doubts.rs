@@ -11,8 +11,8 @@ use super::packing::{File, docx, file, gzip, mail, tar, zip};
 use super::{EMPTY, GRADE, LESSON, LINK, MARK, Marks, TOKEN, check, lab, telling_program};
 use crate::homework::hand_in;
 use crate::support::processes::{Process, in_shell, program_path};
-use crate::support::waiting::wait_for;
 use crate::wide_area::run;
+use epaxos_testkit::waiting::wait_for;
 
 impl Marks {
     /// Checks both the CSV file and the table.

@@ -14,7 +14,7 @@ use rustix::process::{Signal, geteuid};
 use crate::deployment::metrics_address;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config, program_path};
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 
 /// Returns a command that runs the program as a second user. Only root can, so others start a second process.
 fn stranger(folder: &Path, line: &str) -> Command {

@@ -6,7 +6,7 @@ use predicates::prelude::*;
 use predicates::str::contains;
 
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 
 const WAITS: &str = "a new cluster serves only once all its members have met";
 

@@ -10,10 +10,10 @@ use epaxos_server::{ClusterClient, ClusterOptions, Limits};
 use predicates::str::contains;
 use tokio::net::TcpStream;
 
-use crate::support::live::start;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{config, program_path};
 use crate::violations::SEED;
+use epaxos_testkit::live::start;
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs the address 127.0.1.1")]

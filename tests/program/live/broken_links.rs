@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use epaxos_observe::control::cluster::Cluster;
 
-use crate::support::live::{attach, check_replay, converge, perform, record};
-use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
+use epaxos_testkit::live::{attach, check_replay, converge, perform, record};
+use epaxos_testkit::ports::Ports;
 
 /// Copies bytes until a read contains `marker` while `is_armed` is set. Then closes both connections instead.
 fn copy(mut from: TcpStream, mut to: TcpStream, marker: &[u8], is_armed: &AtomicBool) {

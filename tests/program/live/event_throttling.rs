@@ -23,7 +23,7 @@ use epaxos_tui::bench::workload::Workload;
 use epaxos_tui::tools::check::check;
 use tokio::sync::mpsc;
 
-use crate::support::live::start_embedded;
+use epaxos_testkit::live::start_embedded;
 
 /// A subscriber that processes reports only on request.
 struct TestMonitor {

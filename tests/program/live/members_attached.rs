@@ -16,12 +16,12 @@ use epaxos_server::storage::replica_storage::replica_folder;
 use predicates::str::contains;
 use tempfile::TempDir;
 
-use crate::support::live::{
-    attach, check_replay, converge, perform, reach, record, refused, run_until,
-};
-use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
+use epaxos_testkit::live::{
+    attach, check_replay, converge, perform, reach, record, refused, run_until,
+};
+use epaxos_testkit::ports::Ports;
 use rustix::process::Signal;
 
 impl ProcessCluster {

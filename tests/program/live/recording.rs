@@ -17,8 +17,8 @@ use epaxos_server::live::cluster::{LiveCluster, Rerun};
 use epaxos_tui::tools::simulate::SimulationSearch;
 use proptest::prelude::*;
 
-use crate::support::actions::{Action, actions, perform};
-use crate::support::live::start_live;
+use epaxos_testkit::actions::{Action, actions, perform};
+use epaxos_testkit::live::start_live;
 
 /// Plays a random run of three replicas. Returns the cluster and the recording.
 fn record(actions: &[Action]) -> (SimulatedCluster, String) {

@@ -17,7 +17,7 @@ use epaxos_server::{ClusterOptions, StartError};
 use epaxos_tui::tools::check::check;
 use tempfile::TempDir;
 
-use crate::support::live::{record, start_live};
+use epaxos_testkit::live::{record, start_live};
 
 fn start(folder: &Path, replicas: usize) -> Result<LiveCluster, StartError> {
     let data = Some(folder.to_owned());

@@ -12,7 +12,7 @@ use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_tui::tools::check::check;
 
-use crate::support::live::{record, start_live};
+use epaxos_testkit::live::{record, start_live};
 
 #[test]
 fn a_live_cluster_sweeps_and_its_run_is_reproducible() {

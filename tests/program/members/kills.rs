@@ -20,7 +20,7 @@ use super::Changing;
 use crate::durability::{History, KEYS, TestClient};
 use crate::hosts::Load;
 use crate::support::processes::Process;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 
 /// A phase of a change. Held messages keep the replicas in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::process::Command;
 use predicates::str::contains;
 
 use super::Changing;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 use rustix::process::Signal;
 
 impl Changing {

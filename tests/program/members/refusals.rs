@@ -9,7 +9,7 @@ use epaxos_server::net::client::members::{MembersError, change};
 use predicates::str::contains;
 
 use super::Changing;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::waiting::wait_for;
 
 impl Changing {
     fn check_refusal(&self, change: &str, reason: &str) {

@@ -32,7 +32,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
 use super::{picture, user};
 
-use crate::support::live::start_live;
+use epaxos_testkit::live::start_live;
 
 /// A monitor of a live cluster, without a terminal.
 struct Monitor {

@@ -1,8 +1,8 @@
 //! The monitor on a cluster whose replicas run in other processes.
 
 use super::Terminal;
-use crate::support::ports::Ports;
 use crate::support::processes::{Process, config};
+use epaxos_testkit::ports::Ports;
 
 /// Opens a terminal and attaches its monitor to a running cluster.
 fn attach(config: &std::path::Path, options: &str) -> Terminal {

@@ -3,8 +3,8 @@
 use std::net::TcpStream;
 
 use super::Terminal;
-use crate::support::ports::Ports;
 use crate::support::processes::config;
+use epaxos_testkit::ports::Ports;
 
 /// Runs a command of the program on replicas of a Python program, and lets `test` use the terminal.
 fn with_python(replicas: usize, command: &str, python: &str, test: impl FnOnce(&mut Terminal)) {

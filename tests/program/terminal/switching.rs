@@ -4,8 +4,8 @@ use std::fs;
 
 use super::Terminal;
 use crate::released::output;
-use crate::support::ports::Ports;
 use crate::support::processes::config;
+use epaxos_testkit::ports::Ports;
 
 impl Terminal {
     /// Starts the program in the terminal's own folder, and waits for a text.

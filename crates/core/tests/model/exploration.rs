@@ -29,7 +29,7 @@ use epaxos_protocol::terms::time::Time;
 use epaxos_protocol::util::thresholds::Threshold;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
-use crate::mutations;
+use epaxos_testkit::mutations;
 
 /// A cluster and its possible failures.
 struct SmallCluster {

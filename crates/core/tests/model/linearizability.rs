@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
-use crate::size::cases;
+use epaxos_testkit::size::cases;
 
 /// An operation of a client.
 #[derive(Clone, Copy, Debug)]

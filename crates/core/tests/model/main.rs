@@ -3,8 +3,3 @@
 
 mod exploration;
 mod linearizability;
-#[allow(dead_code, reason = "these tests use only some mutations")]
-#[path = "../../../../tests/support/mutations.rs"]
-mod mutations;
-#[path = "../../../../tests/support/size.rs"]
-mod size;

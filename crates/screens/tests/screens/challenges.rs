@@ -12,9 +12,9 @@ use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::screens::key_bindings;
 use fastrand::Rng;
 
-use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, SIZES, SMALL, assert_screen};
+use epaxos_testkit::size::sample;
 
 fn open(name: &str, size: (u16, u16)) -> User {
     let mut user = User::new(size);

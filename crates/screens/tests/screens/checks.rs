@@ -17,9 +17,9 @@ use epaxos_screens::command::ids::Screen;
 use epaxos_screens::model::context::checks::PropertyStatus;
 use epaxos_screens::panes::checks::ChecksPane;
 
-use crate::mutations;
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
+use epaxos_testkit::mutations;
 
 /// A cluster that has lost a choice: a mutation makes replicas report a vote in a ballot that they
 /// only joined.

@@ -14,8 +14,8 @@ use epaxos_screens::app::screen_event::ScreenEvent;
 
 use crate::preview::{announced, last_input};
 use crate::random_run::RandomRun;
-use crate::size::{capped, scaled, seeds_from};
 use crate::stage::card;
+use epaxos_testkit::size::{capped, scaled, seeds_from};
 
 /// Executes a command that the cluster may refuse.
 fn perform(run: &mut RandomRun, line: &str) {

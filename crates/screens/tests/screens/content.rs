@@ -13,9 +13,9 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::sample;
 use crate::user::User;
 use crate::{SIZES, sizes};
+use epaxos_testkit::size::sample;
 
 /// Returns the first character of each cell of an area, row by row.
 fn cells(buffer: &Buffer, area: Rect) -> Vec<Vec<char>> {

@@ -5,9 +5,9 @@ use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, lessons, sizes, space_time};
+use epaxos_testkit::size::sample;
 
 /// The text and the background of common terminals.
 const DARK: [(u32, u32); 4] =

@@ -14,9 +14,9 @@ use crate::LARGE;
 use crate::claims::advance;
 use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::seeds_from;
 use crate::times::command;
 use crate::user::User;
+use epaxos_testkit::size::seeds_from;
 
 /// A check of a screen. It returns whether the screen has the situation that it is about.
 type Check = fn(&User) -> bool;

@@ -11,8 +11,8 @@ use epaxos_screens::command::ids::PaneId;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
 use crate::random_run::RandomRun;
-use crate::size::seeds_from;
 use crate::traced_logs::{Traced, TracedLog, component, has_edge};
+use epaxos_testkit::size::seeds_from;
 
 /// How often the search has met each case.
 type Met = BTreeMap<&'static str, usize>;

@@ -9,9 +9,9 @@ use epaxos_screens::command::ids::PaneId;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, SMALL, lessons};
+use epaxos_testkit::size::sample;
 
 fn after(replicas: usize, script: &str, size: (u16, u16)) -> User {
     let mut cluster = ScriptedCluster::new(replicas);

@@ -18,8 +18,8 @@ use proptest::prelude::*;
 
 use crate::picture;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::cases;
 use crate::user::User;
+use epaxos_testkit::size::cases;
 
 use crate::{LARGE, SMALL};
 

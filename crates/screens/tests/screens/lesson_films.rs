@@ -5,9 +5,9 @@ use epaxos_screens::FrontEnd;
 use epaxos_screens::picture;
 use serde_json::{Value, json};
 
-use crate::size::sample;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, lessons};
+use epaxos_testkit::size::sample;
 
 fn page(viewer: &Viewer) -> usize {
     viewer.user.app.context().lesson().unwrap().page

@@ -11,8 +11,8 @@ use epaxos_screens::model::context::LessonProgress;
 use ratatui::style::Modifier;
 use serde_json::json;
 
-use crate::size::sample;
 use crate::user::User;
+use epaxos_testkit::size::sample;
 
 const LARGE: (u16, u16) = (120, 40);
 const SMALL: (u16, u16) = (80, 24);

@@ -37,9 +37,6 @@ mod load;
 mod long_commands;
 mod members;
 mod metrics;
-#[allow(dead_code, reason = "the screens need one mutation")]
-#[path = "../../../../tests/support/mutations.rs"]
-mod mutations;
 mod offers;
 mod outline;
 mod overview;
@@ -56,8 +53,6 @@ mod restarts;
 mod scripted_cluster;
 mod shell;
 mod sites;
-#[path = "../../../../tests/support/size.rs"]
-mod size;
 mod sizes;
 mod small_terminal;
 mod space_time;

@@ -19,10 +19,10 @@ use epaxos_screens::command::ids::PaneId;
 
 use crate::header::header;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::sample;
 use crate::times::command;
 use crate::user::User;
 use crate::{LARGE, SIZES, SMALL, assert_screen};
+use epaxos_testkit::size::sample;
 
 /// R0 and R1 are sealed with open commands, and R0 holds a read back.
 const SEALED: &str =

@@ -12,8 +12,8 @@ use epaxos_screens::command::ids::PaneId;
 use crate::dashboard::assert_shows;
 use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::seeds_from;
 use crate::user::User;
+use epaxos_testkit::size::seeds_from;
 
 const ROOMY: (u16, u16) = (150, 60);
 

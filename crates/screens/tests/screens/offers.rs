@@ -18,9 +18,9 @@ use epaxos_screens::panes::faults::FaultsPane;
 
 use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::{capped, sample, scaled};
 use crate::user::User;
 use crate::{LARGE, SIZES, lessons};
+use epaxos_testkit::size::{capped, sample, scaled};
 
 /// The keys that lead to the screens under test.
 const WAYS: [&str; 16] = [

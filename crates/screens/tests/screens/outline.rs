@@ -14,9 +14,9 @@ use epaxos_screens::widgets::prose::Piece;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings};
 use fastrand::Rng;
 
-use crate::size::{sample, seeds_from};
 use crate::user::User;
 use crate::viewer::Viewer;
+use epaxos_testkit::size::{sample, seeds_from};
 
 fn visitor() -> User {
     let mut user = User::new((80, 20));

@@ -7,9 +7,9 @@ use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::PaneId;
 
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, SMALL};
+use epaxos_testkit::size::sample;
 
 const WIDE: (u16, u16) = (200, 60);
 

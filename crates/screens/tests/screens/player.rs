@@ -14,9 +14,9 @@ use epaxos_screens::screens::key_bindings;
 use fastrand::Rng;
 
 use crate::shell::{person, somewhere};
-use crate::size::scaled;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL};
+use epaxos_testkit::size::scaled;
 
 const LOAD: &str = "load 3/s conflict=80";
 

@@ -12,10 +12,10 @@ use fastrand::Rng;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use crate::size::scaled;
 use crate::user::User;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, picture};
+use epaxos_testkit::size::scaled;
 
 const HELD: &str = "view held";
 

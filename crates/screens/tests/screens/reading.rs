@@ -11,10 +11,10 @@ use epaxos_screens::widgets::overlay::Overlay;
 use ratatui::layout::Rect;
 
 use crate::SIZES;
-use crate::mutations;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::sample;
 use crate::user::User;
+use epaxos_testkit::mutations;
+use epaxos_testkit::size::sample;
 
 #[test]
 fn typing_replaces_a_rejected_command() {

@@ -13,8 +13,8 @@ use fastrand::Rng;
 
 use crate::SMALL;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::scaled;
 use crate::user::User;
+use epaxos_testkit::size::scaled;
 
 /// Lines with the way to a place where they have an effect. All other commands work in
 /// [`ScriptedCluster::held`], with the example in their help, or else by their name.

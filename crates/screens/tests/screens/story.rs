@@ -9,10 +9,10 @@ use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::model::context::Severity;
 
 use crate::picture;
-use crate::size::{sample, scaled};
 use crate::stage::{card, card_in};
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, assert_screen};
+use epaxos_testkit::size::{sample, scaled};
 
 const LOAD: &str = "load 3/s conflict=80";
 

@@ -11,8 +11,8 @@ use epaxos_screens::widgets::overlay::Overlay;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::shell::{go, person, refusal, somewhere};
-use crate::size::{sample, scaled};
 use crate::user::User;
+use epaxos_testkit::size::{sample, scaled};
 
 /// The words before and after a command in a sentence. The command has no semicolon, and may end the sentence.
 const FRAMES: &[(&str, &str)] = &[

@@ -8,9 +8,9 @@ use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::command::offer::{Offer, OfferAction};
 use epaxos_screens::model::context::Severity;
 
-use crate::size::sample;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL};
+use epaxos_testkit::size::sample;
 
 fn typed_offers(viewer: &Viewer) -> Vec<Offer> {
     let mut all = offers(&viewer.user.app);

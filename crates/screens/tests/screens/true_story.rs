@@ -17,8 +17,8 @@ use fastrand::Rng;
 
 use crate::LARGE;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::scaled;
 use crate::viewer::Viewer;
+use epaxos_testkit::size::scaled;
 
 /// A sentence about an instance, and a step that may bear it out.
 struct Claim<'a> {

@@ -8,8 +8,8 @@ use fastrand::Rng;
 use crate::plain::Lines;
 use crate::scripted_cluster::ScriptedCluster;
 use crate::shell::{example_in_help, go, names, person, refusal};
-use crate::size::scaled;
 use crate::user::User;
+use epaxos_testkit::size::scaled;
 
 /// The way to each mode. Steps after `resize` have other replicas than those before it.
 const MODES: &[(&str, &str)] = &[

@@ -6,9 +6,9 @@ use epaxos_screens::RunKind;
 use epaxos_screens::chrome::outline::Outline;
 use fastrand::Rng;
 
-use crate::size::scaled;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL};
+use epaxos_testkit::size::scaled;
 
 const ORPHAN: [&str; 5] = ["slow", "pause", "put x 1", "step 2", "crash R0"];
 

@@ -4,10 +4,10 @@ use epaxos_core::script::command::ScriptCommand;
 use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::{Row, glossary};
 
-use crate::size::sample;
 use crate::times::command;
 use crate::user::User;
 use crate::{LARGE, SIZES, lessons};
+use epaxos_testkit::size::sample;
 
 #[test]
 fn the_prompt_has_a_next_step_only_where_one_follows() {

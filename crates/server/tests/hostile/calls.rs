@@ -22,9 +22,9 @@ use super::METHODS;
 use super::bounds::OpenBody;
 use super::test_cluster::{TIMEOUT, TestCluster, call};
 
-use crate::support::live::set_paused;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::{GetRequest, PutRequest};
+use epaxos_testkit::live::set_paused;
 
 fn put(key: &str, value: usize) -> PutRequest {
     PutRequest { key: key.into(), value: vec![7; value], ..PutRequest::default() }

@@ -2,8 +2,6 @@
 
 use std::sync::{Arc, Mutex};
 
-use crate::size::capped;
-use crate::support::live::{attach, check_replay, perform, record, start_live, without_recovery};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::ClusterEvent;
@@ -12,6 +10,8 @@ use epaxos_protocol::terms::command::Operation;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
+use epaxos_testkit::live::{attach, check_replay, perform, record, start_live, without_recovery};
+use epaxos_testkit::size::capped;
 
 /// The run of an attached monitor begins with the state of the replicas, and with messages that it
 /// has not seen being sent. It is still reproducible, also from a recording.

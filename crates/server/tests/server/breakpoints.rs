@@ -15,10 +15,10 @@ use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 use proptest::prelude::*;
 
-use crate::size::cases;
-use crate::support::actions::{actions, perform};
-use crate::support::live::start_live;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::actions::{actions, perform};
+use epaxos_testkit::live::start_live;
+use epaxos_testkit::size::cases;
+use epaxos_testkit::waiting::wait_for;
 
 const REPLICAS: usize = 5;
 

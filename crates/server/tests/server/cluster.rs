@@ -26,12 +26,12 @@ use tokio::sync::mpsc;
 use tonic::Code;
 use tonic::transport::Channel;
 
-use crate::size::cases;
-use crate::support::live::{start, start_embedded, start_live, without_recovery};
-use crate::support::ports::Ports;
 use crate::support::wire;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::replica_client::ReplicaClient;
+use epaxos_testkit::live::{start, start_embedded, start_live, without_recovery};
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::size::cases;
 
 async fn kv(cluster: &EmbeddedCluster, replica: u8) -> KvClient<Channel> {
     let endpoint = format!("http://{}", cluster.endpoint(ReplicaId(replica)));

@@ -12,7 +12,7 @@ use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::replica::driver::UserOperation;
 use tokio::task::JoinSet;
 
-use crate::support::live::start_embedded;
+use epaxos_testkit::live::start_embedded;
 
 const REPLICAS: usize = 5;
 const WRITERS: u64 = 6;

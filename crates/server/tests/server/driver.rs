@@ -14,7 +14,7 @@ use epaxos_server::replica::event_throttle::Subscriber;
 use futures::future::try_join_all;
 use tokio::sync::mpsc;
 
-use crate::support::live::start_embedded;
+use epaxos_testkit::live::start_embedded;
 
 async fn is_paused(cluster: &EmbeddedCluster, replica: ReplicaId) -> bool {
     let (sender, mut received) = mpsc::unbounded_channel();

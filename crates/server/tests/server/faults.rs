@@ -12,7 +12,7 @@ use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::LiveCluster;
 
-use crate::support::live::{perform_in, start_live, without_recovery};
+use epaxos_testkit::live::{perform_in, start_live, without_recovery};
 
 /// A live cluster and a script session.
 struct LiveSession {

@@ -10,7 +10,7 @@ use epaxos_server::replica::driver::ControlOperation;
 use futures::{StreamExt, stream};
 use tokio::sync::mpsc;
 
-use crate::support::live::start_embedded;
+use epaxos_testkit::live::start_embedded;
 
 /// R0 asks only R1 for votes. R2 therefore receives nothing but Commits, and could not recover them.
 /// One thread lets the requests arrive together.

@@ -23,7 +23,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use writers::{ClientResults, Reader, WriteRequest};
 
-use crate::support::live::start_embedded;
+use epaxos_testkit::live::start_embedded;
 
 const REPLICAS: usize = 5;
 const KILLS: u64 = 200;

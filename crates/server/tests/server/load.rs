@@ -3,7 +3,6 @@
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::support::live::{attach, perform, start_live, try_perform, without_recovery};
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::service::Order;
 use epaxos_core::script::service::ScriptRequest;
@@ -16,6 +15,7 @@ use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, spawn};
 use epaxos_server::net::client::Connection;
+use epaxos_testkit::live::{attach, perform, start_live, try_perform, without_recovery};
 use futures::StreamExt;
 
 /// The side of a monitor.

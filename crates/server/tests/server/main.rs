@@ -12,8 +12,6 @@ mod leader_kills;
 mod load;
 mod members;
 mod requests;
-#[path = "../../../../tests/support/size.rs"]
-mod size;
 mod storage;
 mod storage_accidents;
 mod storage_epochs;

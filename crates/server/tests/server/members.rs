@@ -11,11 +11,11 @@ use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::storage::replica_storage::replica_folder;
 use tempfile::TempDir;
 
-use crate::support::live::{
+use epaxos_testkit::live::{
     attach, check_replay, converge, perform, reach, record, refused, run_until, start_live,
 };
-use crate::support::ports::Ports;
-use crate::support::waiting::wait_for;
+use epaxos_testkit::ports::Ports;
+use epaxos_testkit::waiting::wait_for;
 
 #[test]
 #[ignore = "long"]

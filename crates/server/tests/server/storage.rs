@@ -9,7 +9,7 @@ use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges, replica_folder};
 use tempfile::TempDir;
 
-use crate::support::small_cluster::{SmallCluster, stored_parts};
+use epaxos_testkit::small_cluster::{SmallCluster, stored_parts};
 
 /// Stores the changes of a replica, and sometimes reopens the folder or makes a checkpoint.
 #[test]

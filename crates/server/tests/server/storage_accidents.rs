@@ -7,8 +7,8 @@ use epaxos_server::storage::record_file::{FIRST_POSITION, RecordFile};
 use epaxos_server::storage::replica_storage::{ReplicaStorage, replica_folder, replica_folders};
 use tempfile::TempDir;
 
-use crate::support::faulty_disk::{FaultyDisk, ID, Image, identity, in_version_2};
-use crate::support::stored_history::{StoredHistory, kill};
+use epaxos_testkit::faulty_disk::{FaultyDisk, ID, Image, identity, in_version_2};
+use epaxos_testkit::stored_history::{StoredHistory, kill};
 
 const BLOCK: usize = 4096;
 

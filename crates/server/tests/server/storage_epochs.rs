@@ -12,9 +12,9 @@ use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use fastrand::Rng;
 
-use crate::support::faulty_disk::{FaultyDisk, ID, Image, identity};
-use crate::support::small_cluster::stored_parts;
-use crate::support::stored_history::{StoredHistory, kill, plan_fault};
+use epaxos_testkit::faulty_disk::{FaultyDisk, ID, Image, identity};
+use epaxos_testkit::small_cluster::stored_parts;
+use epaxos_testkit::stored_history::{StoredHistory, kill, plan_fault};
 
 /// Returns the journal of the replica, and copies of its state after each entry. On average, an entry
 /// covers `rounds` rounds of work.

@@ -9,9 +9,9 @@ use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::storage::replica_storage::StorageChanges;
 use fastrand::Rng;
 
-use crate::size::scaled;
-use crate::support::faulty_disk::{FaultyDisk, Image, in_version_2};
-use crate::support::stored_history::{StoredHistory, kill, plan_fault};
+use epaxos_testkit::faulty_disk::{FaultyDisk, Image, in_version_2};
+use epaxos_testkit::size::scaled;
+use epaxos_testkit::stored_history::{StoredHistory, kill, plan_fault};
 
 /// Stores changes on a disk that fails, and reads the files afterwards. Returns an error if the files
 /// lack a confirmed change. `is_false` lets the disk only claim to sync.

@@ -12,9 +12,9 @@ use fastrand::Rng;
 use prost::Message;
 use tempfile::TempDir;
 
-use crate::support::faulty_disk::{FaultyDisk, ID, Image, identity};
-use crate::support::small_cluster::{SmallCluster, stored_parts};
-use crate::support::stored_history::{StoredHistory, kill};
+use epaxos_testkit::faulty_disk::{FaultyDisk, ID, Image, identity};
+use epaxos_testkit::small_cluster::{SmallCluster, stored_parts};
+use epaxos_testkit::stored_history::{StoredHistory, kill};
 
 const VALUE_BYTES: usize = 64 << 10;
 

@@ -16,7 +16,7 @@ use epaxos_server::replica::driver::{ControlOperation, MonitorAction, UserOperat
 use epaxos_server::replica::status::ReplicaStatus;
 use tokio::sync::mpsc;
 
-use crate::support::live::start_embedded;
+use epaxos_testkit::live::start_embedded;
 
 const R0: ReplicaId = ReplicaId(0);
 

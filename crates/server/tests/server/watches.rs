@@ -14,10 +14,10 @@ use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
 
-use crate::support::live::start;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::watch_response::{Entry, Kind, Reason};
 use crate::support::wire::{WatchRequest, WatchResponse};
+use epaxos_testkit::live::start;
 
 /// The maximum time to wait for an expected event.
 const TIMEOUT: Duration = Duration::from_mins(1);

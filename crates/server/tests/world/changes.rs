@@ -5,11 +5,11 @@ use epaxos_protocol::terms::message::MessageKind;
 use tokio::time::sleep;
 
 use crate::cluster::{Machine, Origin, default_options};
-use crate::faulty_disk::Image;
 use crate::log;
 use crate::network::OUTSIDE;
 use crate::operator::status;
 use crate::scene::{millis, play, within};
+use epaxos_testkit::faulty_disk::Image;
 
 #[test]
 fn all_members_follow_new_addresses_after_a_change() {

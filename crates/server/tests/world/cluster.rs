@@ -25,10 +25,10 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use crate::evidence::Evidence;
-use crate::faulty_disk::{FaultyDisk, Image};
 use crate::log::{self, tell};
 use crate::network::{Host, Network, OUTSIDE, address};
 use crate::process::Process;
+use epaxos_testkit::faulty_disk::{FaultyDisk, Image};
 
 /// Returns the options of `epaxos-tui replica --data data --insecure`.
 pub fn default_options(replicas: usize) -> ClusterOptions {

@@ -13,7 +13,6 @@ use tokio::time::{sleep, timeout};
 
 use crate::clients::{be_greedy, stall};
 use crate::cluster::{Machine, Origin};
-use crate::faulty_disk::Image;
 use crate::load::{Load, Tally};
 use crate::log::tell;
 use crate::network::{Host, Route, address, host_of};
@@ -21,6 +20,7 @@ use crate::operator::Order;
 use crate::plan::{millis, one_of};
 use crate::run::{ALL_EMPTY, Run, Stop};
 use crate::truth::Truth;
+use epaxos_testkit::faulty_disk::Image;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {

@@ -10,12 +10,12 @@ use fastrand::Rng;
 use tokio::time::{sleep, timeout};
 
 use crate::cluster::{Machine, Origin};
-use crate::faulty_disk::Image;
 use crate::log::{self, tell};
 use crate::network::address;
 use crate::plan::{millis, one_of};
 use crate::run::{Property, Run, Stop};
 use crate::truth::Truth;
+use epaxos_testkit::faulty_disk::Image;
 
 /// What a replica finds in the place of its folder.
 #[derive(Clone, Copy, Debug)]

@@ -15,7 +15,7 @@ use crate::clients::connect;
 use crate::cluster::default_options;
 use crate::network::Host;
 use crate::scene::{Scene, millis, play, within};
-use crate::size::sample;
+use epaxos_testkit::size::sample;
 
 const CAPACITY: u32 = 500_000;
 

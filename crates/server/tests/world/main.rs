@@ -11,7 +11,7 @@ mod cluster;
 mod evidence;
 mod failover;
 mod faults;
-#[path = "../../../../tests/support/faulty_disk.rs"]
+#[path = "../../../../crates/testkit/src/faulty_disk.rs"]
 #[expect(dead_code, reason = "other tests use the rest")]
 mod faulty_disk;
 mod founding;
@@ -30,8 +30,6 @@ mod records;
 mod run;
 mod scene;
 mod search;
-#[path = "../../../../tests/support/size.rs"]
-mod size;
 mod stalls;
 mod truth;
 mod verdict;

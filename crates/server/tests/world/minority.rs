@@ -34,7 +34,7 @@ use crate::network::Host;
 use crate::plan::one_of;
 use crate::scene::{Scene, millis, play, within};
 use crate::search::seeds_of_environment;
-use crate::size::sample;
+use epaxos_testkit::size::sample;
 
 /// What happens to one replica. Each number is a bandwidth in bytes per second.
 #[derive(Clone, Copy, Debug)]

@@ -26,7 +26,7 @@ use crate::network::Host;
 use crate::plan::one_of;
 use crate::scene::{Scene, millis, play, within};
 use crate::search::seeds_of_environment;
-use crate::size::sample;
+use epaxos_testkit::size::sample;
 
 /// The bytes that each bottleneck passes in a second.
 const CAPACITY: u32 = 2_500_000;

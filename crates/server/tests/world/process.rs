@@ -18,9 +18,9 @@ use futures::future::{BoxFuture, RemoteHandle};
 use tokio::task::{JoinSet, coop::unconstrained};
 use tokio::time::sleep;
 
-use crate::faulty_disk::FaultyDisk;
 use crate::log;
 use crate::network::{Host, Network};
+use epaxos_testkit::faulty_disk::FaultyDisk;
 
 /// Clones are the same process.
 #[derive(Clone)]

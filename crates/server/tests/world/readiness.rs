@@ -10,12 +10,12 @@ use tokio::time::sleep;
 
 use crate::clients::flood;
 use crate::cluster::{Machine, Origin, default_options};
-use crate::faulty_disk::Image;
 use crate::load::{Load, Tally};
 use crate::log;
 use crate::network::{Host, OUTSIDE, address};
 use crate::operator::status;
 use crate::scene::{Scene, millis, play, within};
+use epaxos_testkit::faulty_disk::Image;
 
 const ALONE: &str = "R0 reaches 0 other replicas, and needs 1";
 

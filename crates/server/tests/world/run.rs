@@ -13,11 +13,11 @@ use tokio::time::timeout;
 
 use crate::clients::{History, WatchedCopy, Worker};
 use crate::cluster::{Cluster, Origin};
-use crate::faulty_disk::Image;
 use crate::network::Host;
 use crate::operator::Order;
 use crate::plan::{one_of, random_options};
 use crate::process::Process;
+use epaxos_testkit::faulty_disk::Image;
 
 /// What a run checks. `docs/testing.md` says what each one means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

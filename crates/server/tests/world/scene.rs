@@ -16,11 +16,11 @@ use tokio::time::{sleep, timeout};
 
 use crate::clients::{History, WatchedCopy, trouble};
 use crate::cluster::{Cluster, Machine, Origin};
-use crate::faulty_disk::Image;
 use crate::log;
 use crate::network::{Host, OUTSIDE, address};
 use crate::operator::Order;
 use crate::process::Process;
+use epaxos_testkit::faulty_disk::Image;
 
 /// A cluster, its clients and its operator.
 pub struct Scene {

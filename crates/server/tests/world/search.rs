@@ -12,8 +12,8 @@ use crate::founding::Substitute;
 use crate::log::{self, Log};
 use crate::plan::one_of;
 use crate::run::{Property, Run, Stop};
-use crate::size::{sample, scaled};
 use crate::truth::Truth;
+use epaxos_testkit::size::{sample, scaled};
 
 /// The result of a seed.
 #[derive(Debug, PartialEq, Eq)]

@@ -24,8 +24,8 @@ use fastrand::Rng;
 
 use super::reading::{Chart, Dashboard};
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::seeds_from;
 use crate::user::User;
+use epaxos_testkit::size::seeds_from;
 
 const SECOND: u64 = 1_000_000;
 

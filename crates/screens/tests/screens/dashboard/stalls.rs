@@ -16,10 +16,10 @@ use epaxos_screens::command::ids::PaneId;
 use super::{Dashboard, after, assert_shows, report};
 use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::seeds_from;
 use crate::user::User;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL};
+use epaxos_testkit::size::seeds_from;
 
 /// R1 crashes with an open instance, on which all later writes depend.
 fn after_a_crash(replicas: usize, size: (u16, u16)) -> Viewer {

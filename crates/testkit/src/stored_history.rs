@@ -1,7 +1,7 @@
 //! Stores the changes of a replica on a faulty disk, and remembers the states that the files may have.
 
-use super::faulty_disk::{FaultyDisk, ID, Image};
-use super::small_cluster::{SmallCluster, stored_parts};
+use crate::faulty_disk::{FaultyDisk, ID, Image};
+use crate::small_cluster::{SmallCluster, stored_parts};
 use epaxos_protocol::replica::{Options, StoredState};
 use epaxos_protocol::store::kv::Store;
 use epaxos_server::storage::error::StorageError;

@@ -11,7 +11,7 @@ use epaxos_protocol::terms::command::Operation;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::time::Time;
 
-use crate::support::scenario::check;
+use epaxos_testkit::scenario::check;
 
 /// Runs a script on a new cluster. Returns the cluster and the output.
 fn run(replicas: usize, script: &str) -> (SimulatedCluster, Vec<String>) {

@@ -3,13 +3,9 @@
 //! `tests/library/mutations.rs` says how each one is detected.
 
 // Other packages include this file by its path.
-#[path = "mutations/commands.rs"]
 mod commands;
-#[path = "mutations/forgetting.rs"]
 mod forgetting;
-#[path = "mutations/members.rs"]
 pub mod members;
-#[path = "mutations/node.rs"]
 mod node;
 
 use std::collections::BTreeSet;

@@ -12,7 +12,7 @@ use epaxos_protocol::terms::command::{Command, Operation, RequestId};
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::stored_writes::KEPT_READ_BYTES_MAX;
 
-use crate::size::{capped, sample};
+use epaxos_testkit::size::{capped, sample};
 
 /// Sends each line as the request with its number, each to the next replica. Returns the answers.
 fn answers(requests: &[(u64, &str)]) -> Vec<String> {

@@ -2,7 +2,7 @@
 
 use epaxos_server::net::reserved_port::ReservedPort;
 
-use super::limits;
+use crate::limits;
 
 /// Reserved ports. A test can listen on them. Until then, connections to them fail. A port that was
 /// only checked to be free could be taken in the meantime.

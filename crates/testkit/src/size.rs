@@ -1,9 +1,7 @@
 //! The one size of all searches: `SEARCH_PERCENT` percent of the full size that each test names.
 //!
 //! `cargo test` plays a sample, because its build is not optimized. `.ci/run long` plays everything, in each
-//! test program that includes this file.
-
-#![allow(dead_code, reason = "each binary uses a part")]
+//! test program that uses this module.
 
 use std::num::NonZero;
 

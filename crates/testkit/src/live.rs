@@ -20,8 +20,8 @@ use epaxos_server::replica::event_throttle::Subscriber;
 use epaxos_server::{AccessPolicy, ClusterOptions, StartError};
 use tokio::runtime::Handle;
 
-use super::limits;
-use super::waiting::wait_for;
+use crate::limits;
+use crate::waiting::wait_for;
 
 /// Returns the options for many commands without a crash. On a busy machine, they would outlast the recovery timer,
 /// and their recoveries would multiply the work.

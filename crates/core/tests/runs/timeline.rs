@@ -14,8 +14,8 @@ use epaxos_protocol::terms::command::Operation;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use proptest::prelude::*;
 
-use crate::size::cases;
-use crate::support::actions::{Action, actions, perform};
+use epaxos_testkit::actions::{Action, actions, perform};
+use epaxos_testkit::size::cases;
 
 /// A run with the digest after each step.
 #[derive(Clone, Debug)]

@@ -17,7 +17,7 @@ use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 use proptest::prelude::*;
 use proptest::test_runner::FileFailurePersistence;
 
-use crate::size::cases;
+use epaxos_testkit::size::cases;
 
 /// An action on a cluster. Indices are taken modulo the number of candidates.
 #[derive(Clone, Debug)]

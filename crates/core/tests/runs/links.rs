@@ -141,7 +141,7 @@ fn a_short_link_with_odd_columns_is_refused() {
 fn a_link_survives_mail_and_chat_programs() {
     let short = fragment_of(&Watched::after("put x 1", 2000).run, BranchId::MAIN, 4).unwrap();
     let short = LinkedLesson::new("größe".to_owned(), Some(2)).added_to(&short);
-    let released = include_str!("../released/2ea6b9e4/link.txt").trim();
+    let released = include_str!("../../../../tests/released/2ea6b9e4/link.txt").trim();
     let released = &released[released.find('#').unwrap()..];
     for fragment in [&short, released, "#lesson=week-1-", "#replicas=7", "#challenges"] {
         let link = format!("https://example.org/{fragment}");

@@ -16,7 +16,7 @@ use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::ReplicaId;
 
-use crate::size::scaled;
+use epaxos_testkit::size::scaled;
 
 /// Five replicas in slow motion, and what a monitor learns from their reports.
 pub struct Watched {

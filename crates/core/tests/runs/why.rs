@@ -18,7 +18,7 @@ use epaxos_observe::view::View;
 use epaxos_protocol::state::retention::Retention;
 use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
-use crate::size::scaled;
+use epaxos_testkit::size::scaled;
 
 /// Returns the commands of a random run and the configuration of its cluster.
 fn run(seed: u64, replicas: usize) -> (ClusterConfig, Vec<ScriptCommand>) {
