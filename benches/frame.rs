@@ -94,7 +94,7 @@ fn frames(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluste
         .app
         .update(ScreenEvent::Execute(Action::Screen(ScreenAction::Show(Screen::SpaceTime))));
     (0..4).for_each(|_| {
-        drop(monitored.app.update(ScreenEvent::Execute(Action::Pane(PaneKey::ZoomOut))))
+        drop(monitored.app.update(ScreenEvent::Execute(Action::Pane(PaneKey::ZoomOut))));
     });
     group.bench_function("Space-time, overview", |bencher| {
         bencher.iter(|| {

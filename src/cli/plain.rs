@@ -171,7 +171,7 @@ impl Dialogue {
                 UiEffect::HandIn => self.monitor.hand_in(self.visit.stored_wins(), write_hand_in),
                 // The name `-` stands for standard output.
                 UiEffect::Write(target, text) if target.file.as_deref() == Some("-") => {
-                    print(&text)?
+                    print(&text)?;
                 }
                 UiEffect::Write(target, text) => self.monitor.tell(write_export(&target, &text)),
                 // All others concern the screen.

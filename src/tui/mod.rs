@@ -396,7 +396,7 @@ impl TerminalMonitor<'_> {
             }
             // If the cluster of the demo has ended, so do its reports.
             UiEffect::DemoRequest(request) => {
-                _ = self.demo.as_ref().map(|demo| demo.requests.send(request))
+                _ = self.demo.as_ref().map(|demo| demo.requests.send(request));
             }
             UiEffect::EndDemo => self.demo = None,
             UiEffect::StoreWins(new) => match self.visit.save_wins(new) {

@@ -313,14 +313,7 @@ fn each_mutation_describes_its_bug() {
 #[test]
 fn troubleshooting_quotes_real_messages() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let folders = [
-        "src",
-        "crates/protocol/src",
-        "crates/core/src",
-        "crates/screens/src",
-        "crates/server/src",
-    ];
-    let code = folders.map(|folder| sources(&root.join(folder))).concat();
+    let code: String = packages().iter().map(|folder| sources(&root.join(folder))).collect();
     let page = documents::read("troubleshooting.md");
     let symptoms = page.lines().filter_map(|row| row.split('|').nth(1));
     let messages: Vec<_> = symptoms.flat_map(|cell| cell.split('`').skip(1).step_by(2)).collect();

@@ -133,5 +133,5 @@ fn a_pipe_searches_and_exports() {
         .stdout(contains("digraph"))
         .stdout(contains("had the same result on gRPC"))
         .stderr(contains("line 8: the file found.txt already exists"));
-    run(folder.path(), "run found.txt --lockstep").success().stdout(contains("slow path"));
+    run(folder.path(), "run found.txt").success().stdout(contains("slow path"));
 }

@@ -8,6 +8,7 @@
 
 #![warn(unreachable_pub)]
 
+// `causality` orders the steps, and `text` has words and numbers as people write them.
 pub mod causality;
 pub mod control;
 pub mod events;

@@ -59,7 +59,7 @@
 
 #![warn(unreachable_pub)]
 
-// The `introduction` explains the protocol. The other modules follow in reading order.
+// The `introduction` explains the protocol. The other modules follow in reading order, from its `terms` on.
 pub mod introduction;
 pub mod terms;
 
@@ -81,6 +81,7 @@ pub mod membership;
 pub mod host;
 pub mod node;
 
+// `util` knows nothing of the protocol.
 pub mod util;
 
 pub use self::event::Reply;

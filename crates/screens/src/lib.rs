@@ -24,14 +24,9 @@
 //! assert!(matches!(effects[..], [UiEffect::Request(_)]));
 //! ```
 //!
-//! Time comes from the front end too. It sets [`Context::clock`] before each
-//! event, and sends:
-//!
-//! | Event | When |
-//! |---|---|
-//! | `Tick` | twice a second, and at the [`pace`](Context::pace) of the playback |
-//! | `Frame` | about 25 times a second, while the app [`is_moving`](App::is_moving) |
-//! | `ContinueJob` | when nothing else waits, while the context [`has_job`](Context::has_job) |
+//! Time comes from the front end too. It passes each event with its time to [`App::update_at`]. At [`App::next_wake`],
+//! it passes the events that [`App::wake`] returns. When nothing else waits, it sends `ContinueJob` while the context
+//! [`has_job`](Context::has_job).
 //!
 //! The names in this introduction keep working in later releases. The rest may change.
 

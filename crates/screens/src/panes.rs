@@ -17,7 +17,6 @@ pub mod log;
 pub(crate) mod logs;
 pub mod messages;
 pub(crate) mod metrics;
-pub(crate) mod pane;
 pub(crate) mod replicas;
 pub(crate) mod sites;
 pub mod space_time;

@@ -406,10 +406,10 @@ impl PlainMonitor {
             match notice {
                 Notice::Failure(error) | Notice::Message(error, Severity::Bad) => self.fail(&error),
                 Notice::Message(text, _) | Notice::Position(text) | Notice::Breakpoint(text) => {
-                    self.said.push(text)
+                    self.said.push(text);
                 }
                 Notice::Output { lines, .. } | Notice::Window { lines, .. } => {
-                    self.said.extend(lines)
+                    self.said.extend(lines);
                 }
                 Notice::Answer(answer) if answer.is_live() => self.answers.push(answer),
                 Notice::Answer(answer) => self.print_answer(answer),

@@ -24,14 +24,14 @@ use crate::model::actions::questions::sync_questions;
 use crate::model::actions::syncing::sync_derived;
 use crate::model::context::selection::Selection;
 use crate::model::context::{Context, Navigation, Ticked};
+use crate::panes::lesson;
 use crate::panes::log::LogPane;
-use crate::panes::pane::Handled;
+use crate::panes::sites;
 use crate::panes::space_time::SpaceTimePane;
 use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::trace::TracePane;
-use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
-use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
 use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
+use crate::widgets::pane::Handled;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::explain::joined_ballots;
 use epaxos_analysis::export::space_time::DiagramPart;
@@ -77,24 +77,11 @@ struct JumpOrigin {
 
 /// Returns the default key bindings.
 pub fn key_bindings() -> KeyBindings {
-    KeyBindings::new(&[
-        GLOBAL,
-        cluster::KEYS,
-        logs::KEYS,
-        replicas::KEYS,
-        instances::KEYS,
-        messages::KEYS,
-        trace::KEYS,
-        space_time::KEYS,
-        graph::KEYS,
-        ANSWER,
-        execution::KEYS,
-        log::KEYS,
-        faults::KEYS,
-        checks::KEYS,
-        lesson::KEYS,
-        TEXT,
-    ])
+    let panes = Panes::default();
+    let of_panes = PaneId::ALL.iter().map(|id| panes.get(*id).keys());
+    KeyBindings::new(
+        &[GLOBAL].into_iter().chain(of_panes).chain([ANSWER, TEXT]).collect::<Vec<_>>(),
+    )
 }
 
 /// Whether a terminal shows the stage. The demo is about the cluster, which a small overview lacks.

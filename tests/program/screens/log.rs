@@ -47,7 +47,7 @@ fn a_scrolled_log_says_so_until_now() {
 fn the_log_takes_keys_and_outlasts_the_cluster() {
     let mut user = open((120, 40));
     user.app.open_cluster(ClusterConfig::new(3), Vec::new());
-    user.press("6");
+    user.press("Esc 6");
     assert!(user.text().contains("┌ Targe"), "{}", user.text());
     user.press("h");
     assert!(!user.text().contains("┌ Targe"), "{}", user.text());

@@ -268,7 +268,7 @@ mod tests {
     #[test]
     fn a_previewed_archive_is_not_unpacked_again_and_counts_for_its_owner() {
         let mut archive = tar::Builder::new(tempfile::NamedTempFile::new().unwrap());
-        archive.append_path_with_name(file!(), "run").unwrap();
+        archive.append_path_with_name("Cargo.toml", "run").unwrap();
         let archive = archive.into_inner().unwrap();
         let file = Item::named(archive.path());
         let room = Room::default();

@@ -83,7 +83,7 @@ impl App {
         let is_sent = line.action.script().is_some_and(|command| {
             !matches!(command, ScriptCommand::Inspect(Inspection::Why(_)) | ScriptCommand::Pause)
         });
-        self.monitor.context.jobs.is_empty()
+        !self.monitor.context.jobs.changes_run()
             && !self.monitor.context.is_replaying()
             && (is_sent || self.monitor.context.timeline.is_idle())
     }

@@ -62,7 +62,7 @@ impl App {
                 _ => self.screens.handle(key, cx),
             },
             Action::Export(export) => start_export(cx, export, self.screens.diagram(cx)),
-            action => perform_in_monitor(self, action)?,
+            action => perform_in_monitor(self, &action)?,
         }
         self.follow_run();
         Ok(())
@@ -76,15 +76,15 @@ impl App {
 }
 
 /// Lets the monitor perform an action, and does what it means for the window and for pasted lines.
-fn perform_in_monitor(app: &mut App, action: Action) -> Result<(), String> {
+fn perform_in_monitor(app: &mut App, action: &Action) -> Result<(), String> {
     match action {
         // An open answer would hold the views again.
-        Action::NOW => drop(app.overlay.take_if(|window| matches!(window, Overlay::Why))),
-        Action::Reset if !app.monitor.asks_about(&action) => app.after_reset.clear(),
+        &Action::NOW => drop(app.overlay.take_if(|window| matches!(window, Overlay::Why))),
+        Action::Reset if !app.monitor.asks_about(action) => app.after_reset.clear(),
         _ => {}
     }
     app.monitor.perform(action.clone())?;
-    if matches!(action, Action::Cancel | Action::Reset) && !app.monitor.asks_about(&action) {
+    if matches!(action, Action::Cancel | Action::Reset) && !app.monitor.asks_about(action) {
         app.waiting_lines.clear();
     }
     if matches!(action, Action::Quit | Action::Reset) {

@@ -98,7 +98,7 @@ pub(crate) fn about(
     if topics(front).contains(&word.as_str()) {
         // The topic `faults` has the name of a screen.
         let screen = Row::named(name).filter(|row| front.offers(row));
-        let mut lines = screen.map(|row| of_row(row)).unwrap_or_default();
+        let mut lines = screen.map(of_row).unwrap_or_default();
         lines.extend(list(Some(word.as_str()).filter(|word| *word != ALL), front, keys));
         Ok(lines)
     } else if let Some(row) = Row::named(name) {

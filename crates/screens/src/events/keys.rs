@@ -270,7 +270,7 @@ fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
         }
         match verdict {
             StrokeVerdict::Execute(Action::Quit) if app.monitor.context.is_elsewhere() => {
-                quit_after_question(app)
+                quit_after_question(app);
             }
             StrokeVerdict::Execute(command) => {
                 let risk = risk(app, &command);

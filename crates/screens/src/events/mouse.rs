@@ -44,7 +44,7 @@ pub(super) fn on_mouse(app: &mut App, event: MouseEvent, offer: Option<Offer>) {
         MouseEventKind::ScrollDown => scroll(app, at, Movement::Down),
         MouseEventKind::Down(MouseButton::Left) => click(app, at),
         MouseEventKind::Drag(MouseButton::Left) if app.pointer.is_drag_over_text => {
-            explain_selection(app)
+            explain_selection(app);
         }
         MouseEventKind::Drag(MouseButton::Left) if app.overlay.is_none() => {
             seek_at(app, at);

@@ -20,8 +20,8 @@ use crate::model::context::{Context, Ticked};
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::work::Rows;
-use crate::panes::pane::{Pane, Placement};
 use crate::widgets::draw::{draw_lines, offers};
+use crate::widgets::pane::{Pane, Placement};
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

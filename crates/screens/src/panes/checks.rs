@@ -16,9 +16,9 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::checks::PropertyStatus;
 use crate::model::context::failed_test::shows_only_messages;
 use crate::model::context::{Context, Navigation, Severity, Ticked};
-use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::widgets::draw::{draw_lines, framed, offers, row_of};
 use crate::widgets::list::ListState;
+use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::check::{Property, Violation};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::text::count::counted;
@@ -26,7 +26,7 @@ use epaxos_observe::text::count::counted;
 const CONTEXT: KeyContext = KeyContext::Pane("checks");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[bind(
+const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     Action::Pane(PaneKey::Open),
@@ -89,8 +89,8 @@ impl ChecksPane {
 }
 
 impl Pane for ChecksPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

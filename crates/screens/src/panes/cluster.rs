@@ -39,10 +39,10 @@ use crate::panes::cluster::labels::Label;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::{Marker, MovingMessages};
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{framed, legend, offers};
+use crate::widgets::pane::{Handled, Pane, Placement};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::network::topology::Topology;
@@ -51,7 +51,7 @@ use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[bind(
+const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     Action::Pane(PaneKey::Open),
@@ -78,8 +78,8 @@ pub(crate) struct ClusterPane {
 }
 
 impl Pane for ClusterPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

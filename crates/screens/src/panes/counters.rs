@@ -11,11 +11,11 @@ use crate::cells::text;
 use crate::cells::text::{cell, number};
 use crate::model::context::{Context, Ticked};
 use crate::panes::counters::summary::SummaryRow;
-use crate::panes::pane::{Pane, Placement};
 use crate::widgets::draw::counts;
 use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
+use crate::widgets::pane::{Pane, Placement};
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_protocol::terms::message::MessageKind;
 

@@ -30,9 +30,9 @@ use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::panes::execution::lanes::DependencyLanes;
 use crate::panes::execution::list::ExecutionList;
-use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::widgets::draw::dependencies::listed;
 use crate::widgets::draw::{draw_lines, framed_view, row_of};
+use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::check::Property;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::{InstanceView, View};
@@ -42,7 +42,7 @@ use epaxos_protocol::terms::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("execution");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[bind(
+const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     Action::Pane(PaneKey::Open),
@@ -57,8 +57,8 @@ pub(crate) struct ExecutionPane {
 }
 
 impl Pane for ExecutionPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

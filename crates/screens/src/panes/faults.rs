@@ -15,7 +15,8 @@ mod keys;
 mod matrix;
 mod words;
 
-pub(crate) use crate::panes::faults::keys::KEYS;
+use crate::command::keys::table::TableRow;
+use crate::panes::faults::keys::KEYS;
 
 use std::time::Duration;
 
@@ -27,7 +28,6 @@ use ratatui::text::{Line, Span};
 use crate::cells::area::{take_bottom, take_top};
 use crate::cells::text;
 use crate::cells::text::{cell, left};
-use crate::command::keys::KeyContext;
 use crate::command::offer::{Offer, Thing};
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
@@ -35,10 +35,9 @@ use crate::model::actions::submitting::submit;
 use crate::model::context::faults::is_faulty;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Severity};
-use crate::panes::faults::keys::CONTEXT;
 use crate::panes::faults::matrix::LinkMatrix;
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::{draw_lines, framed, offers};
+use crate::widgets::pane::{Handled, Pane, Placement};
 use epaxos_core::script::command::{NetworkChange, Scope, ScriptCommand};
 use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_protocol::terms::id::ReplicaId;
@@ -144,8 +143,8 @@ impl FaultsPane {
 }
 
 impl Pane for FaultsPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

@@ -23,8 +23,8 @@ use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::panes::graph::diagram::GraphDiagram;
 use crate::panes::graph::state::{GraphState, GraphView};
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed_view, offers, plain};
+use crate::widgets::pane::{Handled, Pane, Placement};
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::View;
 use epaxos_observe::view::edges::depends;
@@ -35,7 +35,7 @@ use epaxos_protocol::terms::message::MessageKind;
 const CONTEXT: KeyContext = KeyContext::Pane("graph");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[
+const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
@@ -103,8 +103,8 @@ pub(crate) struct GraphPane {
 }
 
 impl Pane for GraphPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

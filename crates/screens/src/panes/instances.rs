@@ -17,9 +17,9 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
-use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed_view, instance, legend};
+use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -28,7 +28,7 @@ use epaxos_protocol::terms::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("instances");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[
+const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
@@ -48,8 +48,8 @@ pub(crate) struct InstancesPane {
 }
 
 impl Pane for InstancesPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

@@ -18,14 +18,14 @@ use crate::model::context::challenge::ActiveChallenge;
 use crate::model::context::course::active::ActiveLesson;
 use crate::model::context::{Context, Navigation};
 use crate::panes::lesson::challenge_page::ChallengePage;
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::{COPIED_COLUMNS, plain};
 use crate::widgets::list::ListState;
+use crate::widgets::pane::{Handled, Pane, Placement};
 use crate::widgets::prose::Block;
 use epaxos_core::lesson::side_pane::SidePane;
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[
+const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER, char('n'), char('.'), RIGHT],
@@ -173,6 +173,10 @@ impl LessonPane {
 }
 
 impl Pane for LessonPane {
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
+    }
+
     fn key_context(&self) -> Option<KeyContext> {
         (!self.is_challenge).then_some(CONTEXT)
     }

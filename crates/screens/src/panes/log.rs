@@ -18,13 +18,13 @@ use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::following::Following;
 use crate::model::context::{Context, Navigation, Ticked};
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::{framed, framed_view, offers};
+use crate::widgets::pane::{Handled, Pane, Placement};
 
 const CONTEXT: KeyContext = KeyContext::Pane("log");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[
+const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[UP],
@@ -163,8 +163,8 @@ impl LogPane {
 }
 
 impl Pane for LogPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

@@ -25,9 +25,9 @@ use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::panes::logs::column::{Column, tops};
 use crate::panes::logs::entry::Form;
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::members;
 use crate::widgets::draw::{draw_lines, instance, welcome};
+use crate::widgets::pane::{Handled, Pane, Placement};
 use epaxos_observe::view::{InstanceView, ReplicaView};
 use epaxos_protocol::terms::attributes::Dependencies;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -35,7 +35,7 @@ use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 const CONTEXT: KeyContext = KeyContext::Pane("logs");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[
+const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
@@ -60,8 +60,8 @@ pub(crate) struct LogsPane {
 }
 
 impl Pane for LogsPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

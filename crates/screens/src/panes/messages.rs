@@ -23,11 +23,11 @@ use crate::model::actions::submitting::trigger;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Severity};
 use crate::panes::messages::deliverables::{Deliverable, Deliverables};
-use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{
     clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome,
 };
+use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::conditions::HeldBy;
@@ -40,7 +40,7 @@ use epaxos_protocol::terms::message::Message;
 const CONTEXT: KeyContext = KeyContext::Pane("messages");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[
+const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
@@ -74,8 +74,8 @@ pub struct MessagesPane {
 }
 
 impl Pane for MessagesPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

@@ -15,11 +15,11 @@ use crate::command::pane_key::PaneKey;
 use crate::model::actions::typed::open_prompt_at;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Ticked};
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed, row_of};
 use crate::widgets::list::ListState;
+use crate::widgets::pane::{Handled, Pane, Placement};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_observe::view::ReplicaView;
 use epaxos_protocol::terms::id::ReplicaId;
@@ -28,7 +28,7 @@ use epaxos_protocol::terms::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("replicas");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[bind(
+const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     Action::Pane(PaneKey::Open),
@@ -49,8 +49,8 @@ impl ReplicasPane {
 }
 
 impl Pane for ReplicasPane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

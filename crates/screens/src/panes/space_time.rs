@@ -37,11 +37,11 @@ use crate::model::actions::submitting::submit;
 use crate::model::context::following::Following;
 use crate::model::context::selection::{FocusedItem, SelectedEvent};
 use crate::model::context::{Context, Navigation};
-use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::Lanes;
 use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
 use crate::widgets::draw::framed_view;
+use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::export::space_time::DiagramPart;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
@@ -55,7 +55,7 @@ use epaxos_protocol::terms::id::InstanceId;
 const CONTEXT: KeyContext = KeyContext::Pane("space-time");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[
+const KEYS: &[TableRow] = &[
     bind(
         CONTEXT,
         &[ENTER],
@@ -265,8 +265,8 @@ impl SpaceTimePane {
 }
 
 impl Pane for SpaceTimePane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

@@ -13,8 +13,8 @@ use ratatui::text::{Line, Span};
 
 use crate::cells::text;
 use crate::model::context::Context;
-use crate::panes::pane::{Pane, Placement};
 use crate::widgets::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
+use crate::widgets::pane::{Pane, Placement};
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::event::Event;
@@ -61,9 +61,7 @@ fn lane(cx: &Context, at: ReplicaId, id: InstanceId, proposed: Time) -> Option<T
     let cause = first.cause.and_then(|cause| cx.view().log.get(cause));
     let cause = cause.filter(|cause| cause.step.replica == id.replica);
     let sent = cause.map_or(Duration::ZERO, |cause| cause.step.now.since(proposed));
-    let arrived = if !cx.kind.is_attached() {
-        first.step.now.since(proposed)
-    } else {
+    let arrived = if cx.kind.is_attached() {
         // The clocks of separate processes start at different times.
         sent + cx
             .view()
@@ -72,6 +70,8 @@ fn lane(cx: &Context, at: ReplicaId, id: InstanceId, proposed: Time) -> Option<T
             .as_ref()?
             .delay(LinkId { from: id.replica, to: at })
             .min
+    } else {
+        first.step.now.since(proposed)
     };
     let phases = entries(cx, at, id).filter_map(|entry| {
         let phases = entry.events().filter_map(|event| match event {

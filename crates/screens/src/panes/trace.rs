@@ -19,9 +19,9 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Severity};
-use crate::panes::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::trace::list::TraceList;
 use crate::widgets::draw::{dependencies, draw_lines, framed_view, offers, row_of, welcome};
+use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::trace::{TraceLine, TracePart};
 use epaxos_observe::text::count::counted;
@@ -31,7 +31,7 @@ use epaxos_protocol::terms::instance::Phase;
 const CONTEXT: KeyContext = KeyContext::Pane("trace");
 
 /// The keys of the pane.
-pub(crate) const KEYS: &[TableRow] = &[bind(
+const KEYS: &[TableRow] = &[bind(
     CONTEXT,
     &[ENTER],
     Action::Pane(PaneKey::Open),
@@ -47,8 +47,8 @@ pub struct TracePane {
 }
 
 impl Pane for TracePane {
-    fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
     }
 
     fn titles(&self) -> &'static [&'static str] {

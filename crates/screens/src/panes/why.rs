@@ -6,8 +6,8 @@ use crate::command::keys::KeyContext;
 use crate::command::pane_key::PaneKey;
 use crate::model::actions::questions::move_in_answer;
 use crate::model::context::Context;
-use crate::panes::pane::{Handled, Pane, Placement};
 use crate::widgets::draw::{answer, draw_lines, framed, offers};
+use crate::widgets::pane::{Handled, Pane, Placement};
 
 /// The pane. It has no own state, because the window with the answer shows the same question.
 #[derive(Clone, Copy, Debug, Default)]

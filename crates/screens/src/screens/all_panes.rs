@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use crate::command::ids::{PaneId, with_panes};
-use crate::panes::pane::Pane;
+use crate::widgets::pane::Pane;
 
 /// The panes, in the order of [`PaneId::ALL`].
 #[derive(Clone)]

@@ -10,9 +10,9 @@ mod stage;
 use ratatui::layout::{Position, Rect};
 
 use crate::cells::area::{SizeClass, split, take_bottom, take_top};
-use crate::panes::pane::{Placement, ShownElsewhere};
 use crate::screens::layout::lesson::lesson_panes;
 use crate::screens::layout::request::Panes;
+use crate::widgets::pane::{Placement, ShownElsewhere};
 
 use crate::command::ids::{PaneId, Screen};
 pub(super) use crate::screens::layout::request::{LayoutRequest, LessonNeeds};

@@ -31,7 +31,7 @@ use crate::command::offer::Offer;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
-use crate::panes::pane::Placement;
+use crate::widgets::pane::Placement;
 
 use crate::cells::text;
 

@@ -21,7 +21,7 @@ fn complete_search(user: &mut User) {
 /// Ends a search as if it had reached its limit.
 fn give_up(user: &mut User, search: &Task) {
     user.app.call(|monitor| {
-        monitor.finish_task(&search.ticket(), TaskResult::Found(SearchOutcome::Nothing))
+        monitor.finish_task(&search.ticket(), TaskResult::Found(SearchOutcome::Nothing));
     });
 }
 

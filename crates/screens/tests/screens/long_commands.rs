@@ -35,9 +35,9 @@ fn cancel_and_the_first_ctrl_c_end_a_command() {
         for is_key in [false, true] {
             let mut viewer = Viewer::new(3, LARGE, lines);
             if is_key {
-                viewer.press("C-c")
+                viewer.press("C-c");
             } else {
-                viewer.enter("cancel")
+                viewer.enter("cancel");
             }
             let text = viewer.user.text();
             assert!(text.contains(&format!("{} is stopped", lines[lines.len() - 1])), "{text}");

@@ -67,7 +67,9 @@ impl Lines {
                 match effect {
                     UiEffect::Request(request) => {
                         let reports = self.cluster.serve(request);
-                        reports.into_iter().for_each(|report| self.monitor.report(report));
+                        for report in reports {
+                            self.monitor.report(report);
+                        }
                     }
                     UiEffect::HandIn => {
                         self.monitor.hand_in(Ok(Wins::default()), |_| Ok("wins.txt".to_owned()));

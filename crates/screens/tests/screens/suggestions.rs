@@ -55,7 +55,6 @@ const MESSAGES: &[&str] = &[
     "lern",
     "learn 99",
     "undo",
-    "sites",
     "share",
     "wipe R1; why R1",
     "learn stale-read; solution",

@@ -16,12 +16,12 @@ use crate::input::KeyCode;
 
 /// A row of the table. See [`Binding`](crate::command::keys::Binding) for the fields.
 #[derive(Clone)]
-pub(crate) struct TableRow {
-    pub context: KeyContext,
-    pub keys: &'static [KeyPress],
-    pub action: Action,
-    pub hint: &'static str,
-    pub about: &'static str,
+pub struct TableRow {
+    pub(crate) context: KeyContext,
+    pub(crate) keys: &'static [KeyPress],
+    pub(crate) action: Action,
+    pub(crate) hint: &'static str,
+    pub(crate) about: &'static str,
 }
 
 /// Returns a key without Ctrl.

@@ -35,16 +35,16 @@ fn commands_of_the_screen_read_their_arguments() {
         replace: false,
     };
     for (line, action) in [
-        ("screen space-time", Action::from(Action::Screen(ScreenAction::Show(Screen::SpaceTime)))),
-        ("show Graph", Action::from(Action::Screen(ScreenAction::Show(Screen::Graph)))),
+        ("screen space-time", Action::Screen(ScreenAction::Show(Screen::SpaceTime))),
+        ("show Graph", Action::Screen(ScreenAction::Show(Screen::Graph))),
         ("observer R2", ScreenAction::Observe(Some(ReplicaId(2))).into()),
         ("observer all", ScreenAction::Observe(None).into()),
         ("theme contrast", ScreenAction::Theme(Theme::Contrast).into()),
         ("filter  key:x  !Commit", ScreenAction::Filter("key:x !Commit".to_owned()).into()),
-        ("filter", Action::from(Action::Screen(ScreenAction::OpenFilter))),
-        ("q", Action::from(Action::Quit)),
-        ("QUIT", Action::from(Action::Quit)),
-        ("Drop", Action::from(Action::Pane(PaneKey::Drop))),
+        ("filter", Action::Screen(ScreenAction::OpenFilter)),
+        ("q", Action::Quit),
+        ("QUIT", Action::Quit),
+        ("Drop", Action::Pane(PaneKey::Drop)),
         ("export", ScreenAction::DraftExport.into()),
         ("export mermaid 'my run.mmd'", Action::Export(export)),
     ] {

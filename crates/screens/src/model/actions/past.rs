@@ -26,7 +26,7 @@ pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String>
     match action {
         PastAction::StepBack => take_back(cx, 1),
         PastAction::Back(count) if cx.lesson().is_some() && cx.showing().is_lesson() => {
-            turn_pages_back(cx, count)
+            turn_pages_back(cx, count);
         }
         PastAction::Back(count) => take_back(cx, count),
         PastAction::Start if cx.showing().is_of_challenge() => restart_challenge(cx),
@@ -43,7 +43,7 @@ pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String>
         }
         PastAction::Branch(name) => begin_branch(cx, name.as_deref())?,
         PastAction::Branches => {
-            cx.show_result("branches".to_owned(), Ok(cx.timeline.list_branches()))
+            cx.show_result("branches".to_owned(), Ok(cx.timeline.list_branches()));
         }
         PastAction::Switch(name) => {
             go_to(cx, cx.timeline.run_tree.named(&name)?, u64::MAX)?;
@@ -56,7 +56,7 @@ pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String>
             cx.timeline.run_tree.rename(id, &new)?;
         }
         PastAction::WhatIf(entry, change, name) => {
-            start_what_if(cx, entry, &change, name.as_deref())?
+            start_what_if(cx, entry, &change, name.as_deref())?;
         }
         PastAction::Compare(one, other) => compare_branches(cx, one.as_deref(), other.as_deref())?,
     }

@@ -94,7 +94,7 @@ impl Feedback {
         match lines.as_slice() {
             [] => {}
             [line] if text::width(line) < ONE_LINE => {
-                self.show_line(line.clone(), ResultKind::Remark)
+                self.show_line(line.clone(), ResultKind::Remark);
             }
             _ => {
                 self.answers.add_output(title, lines);

@@ -104,6 +104,11 @@ impl Jobs {
         let lasting = self.tasks().find(|job| job.since.is_some())?;
         Some(format!("busy: {}", lasting.title))
     }
+
+    /// Whether a job will change the run or its displayed position. An export has its own copy.
+    pub(crate) fn changes_run(&self) -> bool {
+        self.0.iter().any(|job| !matches!(job, Job::Task(TaskJob { search: None, .. })))
+    }
 }
 
 impl Job {

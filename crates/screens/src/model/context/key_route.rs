@@ -109,10 +109,7 @@ impl KeyRoute {
             && settings
                 .command(key, &[KeyContext::Normal])
                 .is_some_and(|action| action.is_of_player())
-            && !matches!(
-                of_pane,
-                Some(Action::Course(CourseAction::Next) | Action::Course(CourseAction::Previous))
-            )
+            && !matches!(of_pane, Some(Action::Course(CourseAction::Next | CourseAction::Previous)))
     }
 
     /// Returns the command that a key without a binding has in a shell.

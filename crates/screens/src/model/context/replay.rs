@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::model::context::observed::Observed;
+use crate::model::context::preview::Preview;
 use crate::model::context::selection::Selection;
 use epaxos_core::script::service::{Clock, ScriptRequest, Service};
 use epaxos_core::script::stepping::steppable;
@@ -124,7 +125,7 @@ impl Replay {
         let requests = &mut self.observed.requests;
         let running = requests.running();
         requests.pending.clear();
-        requests.preview = Default::default();
+        requests.preview = Preview::default();
         self.service = Service::default().with_burst_max(BURST_MAX);
         running
     }

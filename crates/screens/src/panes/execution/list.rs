@@ -1,8 +1,8 @@
 //! The list of instances on the Graph screen: executed ones in order, then the others.
 
 use crate::model::context::selection::Selection;
-use crate::panes::pane::ListFilter;
 use crate::widgets::list::ListState;
+use crate::widgets::pane::ListFilter;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};

@@ -19,8 +19,8 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::following::Following;
 use crate::model::context::{Context, Severity};
 use crate::panes::graph::border;
-use crate::panes::pane::Placement;
 use crate::widgets::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
+use crate::widgets::pane::Placement;
 use epaxos_protocol::terms::id::InstanceId;
 
 /// The picture of the graph. The pane lays it out when it draws it, and keeps it until its input

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use crate::model::context::following::Following;
-use crate::panes::pane::ListFilter;
 use crate::widgets::list::ListState;
+use crate::widgets::pane::ListFilter;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::network::fields::EventFields;

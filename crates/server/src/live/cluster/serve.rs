@@ -78,6 +78,7 @@ where
 }
 
 /// The next input of the loop in [`serve`].
+#[expect(clippy::large_enum_variant, reason = "nearly every input is a report")]
 enum Next<Request> {
     Report(Option<Report>),
     Request(Option<Request>),

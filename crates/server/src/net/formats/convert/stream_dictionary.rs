@@ -81,7 +81,7 @@ type SentBatch = (u64, Arc<[Command]>);
 
 /// The dictionary at the sending end of a stream.
 #[derive(Debug, Default)]
-pub struct DictionaryEncoder {
+pub(crate) struct DictionaryEncoder {
     /// The position of each batch, counted from the start of the stream.
     dictionary: Dictionary<u64>,
     /// For each instance whose Commit has not passed yet, its latest batch in the dictionary, with
@@ -156,7 +156,7 @@ impl DictionaryEncoder {
 
 /// The dictionary at the receiving end of a stream.
 #[derive(Debug, Default)]
-pub struct DictionaryDecoder {
+pub(crate) struct DictionaryDecoder {
     dictionary: Dictionary<ReceivedBatch>,
 }
 

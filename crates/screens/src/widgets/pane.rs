@@ -9,6 +9,7 @@ use ratatui::layout::{Position, Rect};
 
 use crate::cells::area::{SizeClass, inner, take_top};
 use crate::command::keys::KeyContext;
+use crate::command::keys::table::TableRow;
 use crate::command::offer::Thing;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::selection::FocusedItem;
@@ -20,9 +21,14 @@ use epaxos_observe::network::query::Query;
 ///
 /// The screen calls [`Pane::sync`] after every change, and draws the pane afterwards.
 pub trait Pane: Any + DynClone + Send + Sync {
-    /// Returns the context of the pane's own keys, if it has any.
+    /// Returns the pane's own keys, which share one context.
+    fn keys(&self) -> &'static [TableRow] {
+        &[]
+    }
+
+    /// Returns the context of the keys that apply while it has the focus.
     fn key_context(&self) -> Option<KeyContext> {
-        None
+        self.keys().first().map(|row| row.context)
     }
 
     /// Returns the titles under which the glossary explains what the pane shows.
