@@ -120,6 +120,7 @@ class FirstScreen(Page):
         self.assertNotIn("The fast path", page.screen())
         page.click("Free play")
         page.see("0 steps")
+        page.settle()
         self.assertTrue(is_in_view(find("[aria-label=Cluster]")))
 
     def test_the_controls_of_the_player_keep_their_places(self):

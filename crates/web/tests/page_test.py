@@ -99,7 +99,7 @@ class Monitor(Page):
             ("replace R1", "epoch 1"),
             ("put x 1 @R0", "put x 1 = ok"),
             ("stage", "leave stage"),
-            ("stage", "Dependencies"),
+            ("overview", "Dependencies"),
             ("demo", "Every replica leads commands"),
             ("reset", "this is a new, empty cluster"),
         ]:

@@ -4,6 +4,7 @@ use ratatui::layout::Position;
 
 use crate::app::{App, Mode};
 use crate::command::action::Action;
+use crate::command::action::PlayerAction;
 use crate::command::action::ScreenAction;
 use crate::command::line::Line;
 use crate::command::offer::{Offer, OfferAction};
@@ -76,7 +77,16 @@ pub(crate) fn point_at_panes(app: &mut App) {
 fn execute_clicked(app: &mut App, action: &Action) {
     app.execute(action.clone());
     if !echo_submitted(app) {
-        app.pointer.echoed = Row::of_key(action).map(|row| row.name().to_owned());
+        let cx = app.context();
+        // A key toggles, and a word does not.
+        let name = match action {
+            Action::Screen(ScreenAction::ToggleStage) if !cx.settings.presenting => {
+                Some("overview")
+            }
+            Action::Player(PlayerAction::PauseOrRun) if cx.player().is_playing() => Some("run"),
+            action => Row::of_key(action).map(Row::name),
+        };
+        app.pointer.echoed = name.map(str::to_owned);
     }
 }
 

@@ -243,11 +243,16 @@ fn palette_blocks(cx: &Context, palette: &Palette) -> Vec<prose::Block> {
     for (index, entry) in (0..).map_while(|index| palette.entry(index)).enumerate() {
         let heading = palette.heading(index);
         blocks.extend(heading.map(|heading| prose::Block::text(BlockKind::Heading, heading)));
-        let label = if entry.command.is_empty() { entry.keys.clone() } else { entry.title() };
+        // A button needs a name, even if no command has its effect.
+        let (label, description) = if entry.command.is_empty() {
+            (entry.description(), String::new())
+        } else {
+            (entry.title(), entry.description())
+        };
         let offer = Offer::new(label, Vec::new(), OfferAction::Choose(index));
         let pieces = [
             Piece::selectable(offer, index == palette.place.selected),
-            Piece::Text(entry.description(), cx.theme().text()),
+            Piece::Text(description, cx.theme().text()),
             Piece::Text(entry.keys.clone(), cx.theme().accent()),
         ];
         blocks.push(prose::Block::new(BlockKind::Item, pieces));
