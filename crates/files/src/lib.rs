@@ -1,11 +1,13 @@
 //! Reads and writes the files that a user names. No other module opens such files, so the same rules
 //! apply to all of them:
 //!
-//! * Input is UTF-8 text, or UTF-16 with a byte order mark, and has the line endings of any system. It has a size
-//!   limit, because a device or a pipe may be endless. Only backups (`large`) are binary and unlimited.
-//!   The `inbox` of a class has archives and mails, which it unpacks within limits of its own.
-//! * Output never destroys another file of the program ([`output`]). A whole file appears at once, and is on the
-//!   disk by then (`atomic`).
+//! * The `input` is UTF-8 text, or UTF-16 with a byte order mark, and has the line endings of any system. Each `kind`
+//!   has a size limit, because a device or a pipe may be endless. Only backups ([`large`]) are binary and unlimited.
+//! * The [`output`] never destroys another file of the program, which `claims` keeps track of. A whole file appears at
+//!   once, and is on the disk by then ([`atomic`]). If a growing file cannot be written, its [`alarm`] says so.
+//! * An `error` names its cause, with a [`diagnosis`] where the message of a parser would mislead.
+//!
+//! [`config`] reads `config.json`, whose [`fields`] may have any case. [`streams`] has the standard streams.
 //!
 //! This package serves the program `epaxos-tui`. Its names may change.
 

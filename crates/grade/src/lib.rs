@@ -5,14 +5,15 @@
 //! duplicate and drop them. `inferred_events` infers the state of a replica from its messages; its
 //! other state stays invisible. [`external_cluster`] makes a cluster of this, which accepts the same
 //! commands as every other cluster, and checks the `rules` and the `calls` of clients. `processes`
-//! starts and kills the replicas.
+//! starts and kills the replicas, as the `setup` says, and a [`supervisor`] ends them if this program dies.
 //!
 //! A `scenario` is one of the built-in `suites`, or a `lesson`, of which `outside_view` says what can
 //! be seen. Its result is the `marks`, with for each `finding` the `evidence`
 //! and a `saved_failure`.
 //!
 //! A [`class`] runs every [`submission`] through the same scenarios, and a [`gradebook`] contains the
-//! points. A [`sandbox`] confines each one. `starter` has the files with which a student begins.
+//! points. The [`inbox`] unpacks archives and mails, within limits of its own. A [`sandbox`] confines
+//! each submission to its `rights`. `starter` has the files with which a student begins.
 //!
 //! This package serves the program `epaxos-tui`. Its names may change.
 

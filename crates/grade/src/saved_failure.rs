@@ -1,8 +1,8 @@
 //! A failed run in a file. Another implementation may never repeat a run, so the file contains its
 //! events, where a recording has only the inputs.
 //!
-//! The file is the line [`FIRST_LINE`] and a zlib stream in Base64. The stream has a line of JSON,
-//! [`Header`], and the events as a session of a monitor encodes them.
+//! The file is the line `FIRST_LINE` and a zlib stream in Base64. The stream has a line of JSON,
+//! `Header`, and the events as a session of a monitor encodes them.
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};

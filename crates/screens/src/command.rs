@@ -1,7 +1,7 @@
-//! The commands of the prompt. Each has one [`row`] in the [`table`], which serves typing, pasting, clicks,
+//! The commands of the prompt. Each has one `row` in the `table`, which serves typing, pasting, clicks,
 //! key files, `help`, Tab, the palette, the web page and the plain monitor.
 //!
-//! A row reads the [`arguments`] of a line, and returns an [`action`]. A key binds one.
+//! A row reads the `arguments` of a line, and returns an [`action`]. A key binds one.
 
 pub mod action;
 mod arguments;

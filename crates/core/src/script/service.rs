@@ -1,6 +1,6 @@
 //! Serves the requests of a monitor, on any cluster: live, external, in a web page, or in a branch.
 //!
-//! Requests are executed in order. A long one is a [`Job`], which advances in slices. Between two slices, `pause` and
+//! Requests are executed in order. A long one is a `Job`, which advances in slices. Between two slices, `pause` and
 //! `cancel` overtake it. The host decides how to wait meanwhile, and forwards the reports of its cluster.
 
 mod job;

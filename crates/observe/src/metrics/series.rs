@@ -206,7 +206,7 @@ impl Series {
 
 /// The settings of the run.
 impl Series {
-    /// Follows the speed of the clocks, like [`View::pace`](super::view::View::pace). A monitor cannot
+    /// Follows the speed of the clocks, like [`View::pace`](crate::view::View::pace). A monitor cannot
     /// hurry the clocks of other processes.
     pub(crate) fn set_speed(&mut self, slow: SlowMotion, waits_for_timer: bool) {
         let is_hurried = waits_for_timer && self.load.is_none() && !self.is_attached;

@@ -1,7 +1,7 @@
 //! The words and offers around the panes, for a web page.
 //!
 //! Cells suit a diagram, but a browser can neither wrap their sentences nor name their hints. For a
-//! [page](crate::FrontEnd::Page), [`render`](crate::chrome()) therefore draws only the panes. The rest of the screen is an
+//! [page](crate::FrontEnd::Page), [`render`](crate::render()) therefore draws only the panes. The rest of the screen is an
 //! [`Outline`], which comes from the functions that draw it in a terminal.
 
 use crate::app::{App, Mode};
