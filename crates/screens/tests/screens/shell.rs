@@ -130,9 +130,15 @@ pub fn person(cluster: ScriptedCluster) -> User {
 pub fn type_line(user: &mut User, gap: u64, line: &str) {
     for character in line.chars() {
         user.type_in(&character.to_string());
-        user.wait(gap);
+        hesitate(user, gap);
     }
     user.press("Enter");
+}
+
+/// Lets time pass between two keys. A front end wakes the monitor meanwhile, which may then tell the next story.
+fn hesitate(user: &mut User, milliseconds: u64) {
+    user.wait(milliseconds);
+    user.send(ScreenEvent::Frame);
 }
 
 /// Enters lines at the prompt. `way` separates them with semicolons.
@@ -270,6 +276,18 @@ pub fn somewhere(seed: u64) -> (User, String) {
     (user, format!("{place}; {window}; {keys}"))
 }
 
+/// The key that plays also stops, so the palette must not offer it as `play` while time passes.
+#[test]
+fn play_in_the_palette_never_pauses() {
+    let mut user = person(ScriptedCluster::conflict());
+    user.press("Esc ?");
+    type_line(&mut user, 100, "play");
+    assert!(!user.view().conditions.paused);
+    user.press("?");
+    type_line(&mut user, 100, "stop");
+    assert!(user.view().conditions.paused);
+}
+
 /// No letter of a paste acts as a key, so it shows what the line alone does.
 #[test]
 #[ignore = "long"]
@@ -284,7 +302,9 @@ fn long_a_typed_line_does_what_it_says_and_nothing_else() {
         // The key for a step cannot wait for the next letter, and nothing takes back a new delivery.
         let delivers = typed.focused() != PaneId::Lesson && !typed.app.context().has_next_step();
         let steps = line.starts_with('n') && !is_at_prompt && delivers;
-        let line = if steps { &format!(":{line}") } else { line };
+        // In the panes, a letter alone is a key.
+        let is_key = line.len() == 1 && !is_at_prompt;
+        let line = if steps || is_key { &format!(":{line}") } else { line };
         let gap = random.u64(..if is_at_prompt { 5_000 } else { 450 });
         typed.cx().feedback.message = None;
         type_line(&mut typed, gap, line);
@@ -297,7 +317,7 @@ fn long_a_typed_line_does_what_it_says_and_nothing_else() {
         if pasted.app.context().is_in_demo() {
             pasted.send(ScreenEvent::Paste(String::new()));
         }
-        line.chars().for_each(|_letter| pasted.wait(gap));
+        line.chars().for_each(|_letter| hesitate(&mut pasted, gap));
         paste(&mut pasted, line);
         let typed = outcome(typed);
         let pasted = outcome(pasted);

@@ -167,9 +167,14 @@ fn of_binding(binding: &Binding, cx: &Context) -> (Place, PaletteEntry) {
     let mut row = Row::of_key(&binding.action);
     let mut about = binding.about;
     let place = match (&binding.action, binding.context, row.map_or(Place::Key, Place::of)) {
-        // The key toggles. It keeps its place, and says what it does now.
+        // These keys toggle. Each keeps its place, and says what it does now.
         (Action::Player(PlayerAction::PauseOrRun), _, place) => {
             row = if cx.player().is_playing() { row } else { Row::named("run") };
+            about = row.map_or(about, Row::description);
+            place
+        }
+        (Action::Player(PlayerAction::PlayOrStop), _, place) if cx.player().is_playing() => {
+            row = Row::named("stop");
             about = row.map_or(about, Row::description);
             place
         }
