@@ -54,7 +54,7 @@ stage_quick() {
     check_rust
     cargo test --locked --lib -- --quiet
     cargo test --locked --test scenarios --test library --test screens -- --quiet --include-ignored \
-        simulated:: tidy:: cycles:: documents:: shell:: plain_rows::
+        simulated:: tidy:: cycles:: documents:: shell:: plain_rows:: unknown_names::
 }
 
 stage_lint() {
