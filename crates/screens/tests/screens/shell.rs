@@ -288,6 +288,17 @@ fn play_in_the_palette_never_pauses() {
     assert!(user.view().conditions.paused);
 }
 
+#[test]
+fn a_colon_leads_from_a_window_to_the_prompt() {
+    for key in ["w", "K"] {
+        let mut user = person(ScriptedCluster::conflict());
+        user.press(&format!("Esc {key}"));
+        assert!(user.app.window().is_some());
+        type_line(&mut user, 100, ":a");
+        assert_eq!(refusal(&user).as_deref(), Some("no open question has this choice"));
+    }
+}
+
 /// No letter of a paste acts as a key, so it shows what the line alone does.
 #[test]
 #[ignore = "long"]

@@ -90,7 +90,11 @@ impl KeyRoute {
         if let Some(command) = self.window_command(event, settings) {
             return Some(command);
         }
-        let own = match self.holder {
+        let own: &[KeyContext] = match self.holder {
+            // The documents begin each command with a colon, so it leads to the prompt from a window too.
+            KeyHolder::Other(context) if !context.is_typed_in() && key == char(':') => {
+                &[context, KeyContext::Normal]
+            }
             KeyHolder::Other(context) => &[context],
             KeyHolder::EmptyPrompt if self.is_for_player(key, settings) => &[KeyContext::Normal],
             _ if self.reaches_panes(event, settings) => &self.panes[..],
