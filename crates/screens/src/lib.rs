@@ -40,7 +40,7 @@ pub mod input;
 pub mod model;
 mod plain;
 
-// The picture: `panes` consist of `widgets` and `cells`, and `screens` arranges them. The `chrome` surrounds them.
+// The `picture`: `panes` consist of `widgets` and `cells`, and `screens` arranges them. The `chrome` surrounds them.
 pub mod cells;
 pub mod chrome;
 pub mod panes;
