@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn the_candidates_depend_on_the_command_and_the_position() {
-        assert_eq!(offered("sta"), ["status", "start", "stage"]);
+        assert_eq!(offered("st"), ["step", "status", "stop", "start", "stage", "store"]);
         assert_eq!(offered("deliver a"), ["all"]);
         assert_eq!(offered("rew"), ["rewind"]);
         assert_eq!(offered("help fau"), ["faults"]);
