@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::cli::arguments::ClusterArguments;
-use crate::cli::arguments::behaviour::{Behaviour, RecoverAfter};
+use crate::cli::arguments::behaviour::Behaviour;
 use crate::cli::error::UsageError;
 use crate::cli::output::warn_about;
 use epaxos_core::script::topology;
@@ -115,10 +115,8 @@ pub(crate) fn cluster_options(
         topology,
         reply_on: behaviour.reply_on.into(),
         commit_delay: behaviour.commit_delay,
-        recover_after: match behaviour.recover_after {
-            RecoverAfter::Time(time) => Some(time),
-            RecoverAfter::Never => None,
-        },
+        recover_after: behaviour.recover_after.0,
+        ask_after: behaviour.ask_after.0,
         seed: behaviour.seed,
         retention: Retention {
             gossip_every: behaviour.gossip_every,

@@ -42,7 +42,15 @@ const FIXED: &[(&str, &[&str])] = &[
     ),
     (
         "it is a time, and runs let clocks jump and timers fire at any moment",
-        &["UNMEASURED", "ROUND_TRIP_MAX", "FRESH", "PROBE_INTERVAL", "POSTPONED_MAX"],
+        &[
+            "UNMEASURED",
+            "ROUND_TRIP_MAX",
+            "FRESH",
+            "PROBE_INTERVAL",
+            "POSTPONED_MAX",
+            "ASK_AFTER",
+            "TRIES_PER_DELAY",
+        ],
     ),
     (
         "it changes the layout in memory, and no result",

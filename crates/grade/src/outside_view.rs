@@ -40,7 +40,7 @@ impl OutsideView {
         let mut view = Self { obstacle, ..Self::default() };
         // A teacher may start the replicas with the settings of their own lesson. Those of a built-in
         // lesson serve only its story.
-        let plain = ClusterConfig::new(lesson.config.replicas());
+        let plain = Lesson::cluster(lesson.config.replicas());
         let mut outside = lesson.clone();
         if is_built_in(lesson) {
             outside.config = plain;

@@ -84,6 +84,9 @@ pub struct RunningImage {
     pub fetches: BTreeMap<ReplicaId, FetchImage>,
     /// The replicas that have not answered a request for their progress.
     pub progress_requested: ReplicaSet,
+    /// The blocking instances whose decisions it asks for.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub asks: Vec<AskImage>,
     /// The snapshot that the replica fetches, if it lags.
     pub incoming: Option<IncomingImage>,
     /// The snapshot that other replicas fetch from it.
@@ -214,6 +217,17 @@ pub struct RecoveryImage {
     /// When the next recovery begins. `None` during one.
     pub due: Option<Time>,
     /// How often the timer was set.
+    pub tries: u32,
+}
+
+/// The next request for a decision that blocks an execution.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AskImage {
+    /// The instance.
+    pub instance: InstanceId,
+    /// The first step from this time on sends the request.
+    pub due: Time,
+    /// The number of earlier requests.
     pub tries: u32,
 }
 

@@ -22,7 +22,7 @@
 //! | a peer is known to be down | `unreachable` | `Peers` |
 //! | a leader is slow | `stragglers` | |
 //! | a leader has crashed | `recovery`, `validation` | `Recoveries` |
-//! | a decision is missing | `catch_up` | `Fetches` |
+//! | a decision is missing | `catch_up`, `asking` | `Fetches`, `Asks` |
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
 //! | a list, or the records of deleted keys grow | `scans` | |
 //! | a replica lacks truncated instances | `snapshot`, `draft` | `Snapshots` |
@@ -33,6 +33,7 @@
 //! `image`, `extent`, `invariants`, `deviations` and `first_release` serve monitors, recordings and tests.
 
 mod accept;
+mod asking;
 mod ballots;
 mod catch_up;
 mod commit;
@@ -75,7 +76,7 @@ pub use self::copy::{CopyOrder, CopySize};
 pub use self::deviations::Deviation;
 pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;
-pub use self::options::{HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
+pub use self::options::{ASK_AFTER, HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
 pub use self::pinned_list::ListOrder;
 pub use self::requests::{REMEMBERED_WRITES, record_growth_max};
 pub use self::stored_state::{JournalError, StoredState};
@@ -83,7 +84,7 @@ pub use self::stored_state::{JournalError, StoredState};
 use crate::event::{Cause, Event, Reason, Reply, StatusChange};
 use crate::replica::copy::OpenOrders;
 use crate::replica::state::{
-    Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
+    Asks, Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
 };
 use crate::replica::unstored::Unstored;
 use crate::rules::Rules;
@@ -174,6 +175,7 @@ pub struct Replica<M> {
     peers: Peers,
     recoveries: Recoveries,
     fetches: Fetches,
+    asks: Asks,
     truncation: Truncation,
     snapshots: Snapshots,
     /// The size of the keys and values in all instances that are not executed, in bytes.
@@ -198,7 +200,10 @@ impl<M: StateMachine> Replica<M> {
     /// calls.
     pub fn step(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
         match input {
-            Input::Propose(commands) => self.on_propose(now, commands, out),
+            Input::Propose(commands) => {
+                self.on_propose(now, commands, out);
+                self.ask_for_blockers(now, out);
+            }
             Input::Receive { from, message } => {
                 let (kind, instance, ballot) =
                     (message.kind(), message.instance(), message.ballot());
@@ -207,6 +212,7 @@ impl<M: StateMachine> Replica<M> {
                     self.emit(out, || Event::Ignored { from, kind, instance, reason });
                     self.answer_refused(from, kind, instance, ballot, reason, out);
                 }
+                self.ask_for_blockers(now, out);
             }
             Input::Wake => self.on_wake(now, out),
             Input::Reconnect(peers) => self.request_progress(peers, out),

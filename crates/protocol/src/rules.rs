@@ -143,6 +143,8 @@ pub struct Rules {
     // Missed decisions and truncation.
     /// A replica that asks for missed decisions receives nothing else.
     pub decision: fn(id: InstanceId, known: &Instance) -> Option<Commit>,
+    /// A replica that asks for a decision still recovers the instance in time, since nobody may have decided it.
+    pub recovers_after_asking: fn() -> bool,
     /// A replica truncates what all replicas have executed. Combines the executed prefixes of two.
     pub truncates: fn(&Dependencies, &Dependencies) -> Dependencies,
     /// A replica forgets a key after all replicas have truncated the instances that access it.
@@ -213,6 +215,7 @@ impl Rules {
         visits_ahead: || true,
         heeds_ceilings: || true,
         decision,
+        recovers_after_asking: || true,
         truncates: Dependencies::intersection,
         forgets_keys: Dependencies::intersection,
         extends_fence: Dependencies::merge,

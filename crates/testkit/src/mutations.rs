@@ -77,6 +77,7 @@ pub const ALL: &[Rules] = &[
     FORGET_REQUESTS,
     FORGET_STORE,
     FETCH_UNDECIDED,
+    ASK_ONLY,
     TRUNCATE_EARLY,
     FORGET_KEYS_EARLY,
     NO_FENCE,
@@ -537,6 +538,9 @@ pub const FORGET_STORE: Rules = Rules {
     keeps_store: |durable| durable.truncated != Dependencies::NONE,
     ..STANDARD
 };
+
+/// A replica that has asked for a decision relies on the answer, and does not recover the instance.
+pub const ASK_ONLY: Rules = Rules { name: "ask-only", recovers_after_asking: || false, ..STANDARD };
 
 /// A replica answers a fetch with undecided instances.
 pub const FETCH_UNDECIDED: Rules = Rules {

@@ -44,8 +44,11 @@ pub(crate) struct Behaviour {
     #[arg(long, value_name = "WHEN", value_enum, default_value_t = ReplyOnArgument::Execute, help_heading = "Cluster")]
     pub reply_on: ReplyOnArgument,
     /// Recover an instance of another replica if it is undecided after TIME, at least 600ms
-    #[arg(long, value_name = "TIME|never", value_parser = KnownValues::new(parse_recover_after, ["never"]), hide_possible_values = true, default_value = "3s", help_heading = "Cluster")]
-    pub recover_after: RecoverAfter,
+    #[arg(long, value_name = "TIME|never", value_parser = KnownValues::new(parse_timeout, ["never"]), hide_possible_values = true, default_value = "3s", help_heading = "Cluster")]
+    pub recover_after: Timeout,
+    /// Ask a peer for a decision that has blocked the execution for TIME, at least 300ms
+    #[arg(long, value_name = "TIME|never", value_parser = KnownValues::new(parse_timeout, ["never"]), hide_possible_values = true, default_value = "300ms", help_heading = "Cluster")]
+    pub ask_after: Timeout,
     /// Set the random seed for recovery timeouts and simulated message loss
     #[arg(long, value_name = "S", default_value_t = 0, help_heading = "Cluster")]
     pub seed: u64,
@@ -124,20 +127,15 @@ fn parse_panic_at(text: &str) -> Result<(ReplicaId, Key), String> {
     Ok((replica, key.into()))
 }
 
-/// The time after which a replica recovers an undecided instance of another replica.
+/// The time after which a replica acts, unless it never does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RecoverAfter {
-    /// Recover after this time.
-    Time(Duration),
-    /// Never recover.
-    Never,
-}
+pub(crate) struct Timeout(pub Option<Duration>);
 
-fn parse_recover_after(text: &str) -> Result<RecoverAfter, String> {
+fn parse_timeout(text: &str) -> Result<Timeout, String> {
     match text {
-        "never" => Ok(RecoverAfter::Never),
+        "never" => Ok(Timeout(None)),
         text => humantime::parse_duration(text)
-            .map(RecoverAfter::Time)
+            .map(|time| Timeout(Some(time)))
             .map_err(|error| format!("{error}; expected a time, such as 3s, or never")),
     }
 }

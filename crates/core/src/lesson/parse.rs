@@ -37,12 +37,20 @@ struct LessonParser {
 }
 
 impl Lesson {
+    /// Returns the cluster of a lesson that changes no setting. Its replicas do not ask for blocking decisions: lessons,
+    /// challenges and wins name messages by their numbers, which a further message would shift.
+    pub fn cluster(replicas: usize) -> ClusterConfig {
+        let mut config = ClusterConfig::new(replicas);
+        config.options.ask_after = None;
+        config
+    }
+
     /// Parses a lesson.
     pub fn parse(text: &str) -> Result<Self, LessonError> {
         let mut parser = LessonParser {
             title: None,
             about: String::new(),
-            config: ClusterConfig::new(REPLICAS_DEFAULT),
+            config: Self::cluster(REPLICAS_DEFAULT),
             points: POINTS_DEFAULT,
             panes: Vec::new(),
             steps: Vec::new(),

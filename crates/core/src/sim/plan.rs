@@ -403,6 +403,8 @@ fn random_config(replicas: usize, seed: u64, rng: &mut Rng) -> ClusterConfig {
     let mut config = ClusterConfig::new(replicas);
     config.options.thrifty = rng.bool();
     config.options.seed = seed;
+    // Lessons and older recordings do not ask.
+    config.options.ask_after.take_if(|_| seed.is_multiple_of(4));
     let recover = [600, 1000, 3000][rng.usize(..3)];
     config.options.timeouts.recover = Some(Duration::from_millis(recover));
     config

@@ -5,7 +5,8 @@ use std::fmt::{self, Write};
 use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_observe::control::members::MemberChange;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_protocol::replica::ReplyOn;
+use epaxos_observe::text::time::time_word;
+use epaxos_protocol::replica::{ASK_AFTER, ReplyOn};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::state::retention::Retention;
@@ -183,6 +184,14 @@ pub fn flags(config: &ClusterConfig) -> String {
         None => flags.push_str(" --recover-after never"),
         Some(after) => {
             write!(flags, " --recover-after {}ms", after.as_millis())
+                .expect("writing to a string succeeds");
+        }
+    }
+    match config.options.ask_after {
+        None => flags.push_str(" --ask-after never"),
+        Some(ASK_AFTER) => {}
+        Some(after) => {
+            write!(flags, " --ask-after {}", time_word(after))
                 .expect("writing to a string succeeds");
         }
     }

@@ -63,6 +63,9 @@ pub(super) struct Header {
     hold_after: Option<NonZeroU64>,
     #[serde(default, skip_serializing_if = "is_default")]
     resumes_snapshots: bool,
+    /// Without this field, the replicas do not ask for decisions that block them.
+    #[serde(default, skip_serializing_if = "is_default")]
+    ask_us: Option<u64>,
     /// Without this field, the replicas follow [`Rules::UNSAFE_FORGETTING`].
     #[serde(default, skip_serializing_if = "is_default")]
     safe_forgetting: bool,
@@ -241,6 +244,7 @@ impl Header {
             single_acceptor: config.options.single_acceptor,
             hold_after: config.options.hold_after,
             resumes_snapshots: config.options.resumes_snapshots,
+            ask_us: config.options.ask_after.map(micros),
             safe_forgetting: *rules != Rules::UNSAFE_FORGETTING && !rules.is_first_release,
             thresholds: lowered.map(|(threshold, value)| (threshold.to_string(), value)).collect(),
             rule_off: RemovedRule::of(rules).map(|removed| removed.to_string()),
@@ -255,7 +259,7 @@ impl Header {
             return Err(format!("a cluster has 3, 5, 7 or 9 replicas, not {}", self.replicas));
         }
         if [self.fast_path_us, self.resend_us, self.resend_max_us].contains(&0)
-            || self.recover_us == Some(0)
+            || [self.recover_us, self.ask_us].contains(&Some(0))
         {
             return Err("with a timeout of 0, replicas never come to rest".to_owned());
         }
@@ -274,6 +278,7 @@ impl Header {
             single_acceptor: self.single_acceptor,
             hold_after: self.hold_after,
             resumes_snapshots: self.resumes_snapshots,
+            ask_after: self.ask_us.map(Duration::from_micros),
             reply_on: match self.reply_on {
                 ReplyTime::Execute => ReplyOn::Execute,
                 ReplyTime::Commit => ReplyOn::Commit,

@@ -86,7 +86,12 @@ impl SmallCluster {
         };
         let proposals = proposals.into_iter().map(|(at, operation)| (ReplicaId(at), operation));
         Self {
-            options: Options { timeouts, ..Options::textbook(ReplicaId(0), replicas) },
+            // A fetched Commit is one that a late recovery would bring too, and its times would multiply the states.
+            options: Options {
+                timeouts,
+                ask_after: None,
+                ..Options::textbook(ReplicaId(0), replicas)
+            },
             proposals: proposals.collect(),
             may_lose: None,
             lost: Vec::new(),

@@ -91,7 +91,7 @@ fn a_link_of_200_steps_fits_into_a_chat_and_has_the_whole_recording() {
     for (lines, milliseconds) in [
         ("load 1/s conflict=20", 25_000),
         ("load 3/s conflict=80", 7_500),
-        ("dup 10;loss 10;crash R4;load 2/s conflict=50", 7_400),
+        ("dup 10;loss 10;crash R4;load 2/s conflict=50", 7_300),
     ] {
         let run = Watched::after(lines, milliseconds).run;
         let steps = run.main().len();

@@ -1,5 +1,6 @@
 //! Tests that play runs in the simulator: the protocol, the timeline, links and explanations.
 
+mod asking;
 mod decisions;
 mod excerpts;
 mod links;

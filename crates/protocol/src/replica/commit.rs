@@ -77,6 +77,7 @@ impl<M: StateMachine> Replica<M> {
         self.update(id, cause, |instance| instance.commit(payload, attributes, path), out);
         self.attempts.end(id);
         self.recoveries.forget(id);
+        self.asks.forget(id);
         let order = self.rules.execution_order(self.options.id, &self.durable, id);
         self.execution.commit_and_advance(id, &order, self.conflicts.take_decided(id))
     }

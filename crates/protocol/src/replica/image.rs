@@ -105,6 +105,7 @@ impl<M: StateMachine> Replica<M> {
         self.held.store_in(&mut running);
         self.recoveries.store_in(&mut running);
         self.fetches.store_in(&mut running);
+        self.asks.store_in(&mut running);
         self.truncation.store_in(&mut running);
         self.snapshots.store_in(&mut running);
         let down = ReplicaImage::of(&self.durable, Some(self.store.image()));
@@ -143,6 +144,7 @@ impl<M: StateMachine> Replica<M> {
         self.held.restore(&image, self.options.hold_after.map_or(1, NonZeroU64::get));
         self.recoveries.restore(&image);
         self.fetches.restore(&image);
+        self.asks.restore(&image);
         self.truncation.restore(&image);
         self.snapshots.restore(&image);
         self.attempts.restore(image.attempts, &self.durable);

@@ -88,6 +88,9 @@ impl Timeouts {
 /// delay commands under conflicts that would have ended by themselves.
 pub const HOLD_AFTER: NonZeroU64 = NonZeroU64::new(12).unwrap();
 
+/// The default of [`Options::ask_after`].
+pub const ASK_AFTER: Duration = Duration::from_millis(300);
+
 /// The highest value of [`Options::hold_after`].
 pub const HOLD_AFTER_MAX: u64 = 1_000_000;
 
@@ -117,6 +120,10 @@ pub struct Options {
     /// Whether the transfer of a snapshot outlasts late parts, and the writes during it.
     #[serde(default)]
     pub resumes_snapshots: bool,
+    /// How long an instance may block the execution before the replica asks a peer for its decision. The replica
+    /// waits at least one retransmission delay. With `None`, only a recovery brings a lost decision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ask_after: Option<Duration>,
     /// When the replica answers clients.
     pub reply_on: ReplyOn,
     /// Delays before the replica tries again.
@@ -192,7 +199,7 @@ impl Options {
         }
     }
 
-    /// Returns the options of the monitor and of lessons, whose replicas hold no commands back and resume no
+    /// Returns the options of the monitor, whose replicas hold no commands back and resume no
     /// snapshots, as in the papers.
     pub fn textbook(id: ReplicaId, replicas: usize) -> Self {
         Self {
@@ -204,6 +211,7 @@ impl Options {
             single_acceptor: false,
             hold_after: None,
             resumes_snapshots: false,
+            ask_after: Some(ASK_AFTER),
             reply_on: ReplyOn::default(),
             timeouts: Timeouts::default(),
             seed: 0,

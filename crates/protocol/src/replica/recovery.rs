@@ -39,6 +39,7 @@ impl<M: StateMachine> Replica<M> {
     pub(super) fn restart_recovery_timer(&mut self, now: Time, id: InstanceId) {
         self.recoveries.stop(id);
         self.schedule_recovery(now, id);
+        self.postpone_ask(now, id);
     }
 
     /// Recovers an instance that no replica has decided in time.
@@ -185,6 +186,7 @@ impl<M: StateMachine> Replica<M> {
         let mut reported = false;
         for Blocked { instance, on, again } in blocked.iter().copied() {
             self.recover_missed(now, instance, on, out);
+            self.plan_ask(now, on);
             if again && reported {
                 continue;
             }

@@ -3,7 +3,7 @@
 use crate::replica::copy::OpenOrders;
 use crate::replica::requests::Requests;
 use crate::replica::state::{
-    Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Stage, Truncation,
+    Asks, Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Stage, Truncation,
 };
 use crate::replica::unstored::Unstored;
 use crate::replica::{DurableStore, Options, Output, Replica};
@@ -100,6 +100,7 @@ impl<M: StateMachine> Replica<M> {
             peers: Peers::default(),
             recoveries: Recoveries::new(replicas),
             fetches: Fetches::default(),
+            asks: Asks::default(),
             truncation: Truncation::new(replicas),
             snapshots: Snapshots::default(),
             unexecuted_bytes: 0,

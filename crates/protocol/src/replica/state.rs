@@ -1,6 +1,7 @@
 //! The parts of a replica's state. Each type keeps its own invariants, its timers and its part of the
 //! [image](crate::image). None sends a message or emits an event: the handlers do.
 
+mod asks;
 mod attempts;
 mod conflicts;
 mod fetches;
@@ -10,6 +11,7 @@ mod recoveries;
 mod snapshots;
 mod truncation;
 
+pub(super) use self::asks::Asks;
 pub(super) use self::attempts::{Attempts, Stage};
 pub(super) use self::conflicts::Conflicts;
 pub(super) use self::fetches::Fetches;

@@ -74,6 +74,7 @@ methods! {
     heeds_ceilings() -> bool;
 
     decision(id: InstanceId, known: &Instance) -> Option<Commit>;
+    recovers_after_asking() -> bool;
     truncates(one: &Dependencies, other: &Dependencies) -> Dependencies;
     forgets_keys(one: &Dependencies, other: &Dependencies) -> Dependencies;
     extends_fence(fence: &mut Dependencies, forgotten: &Dependencies);

@@ -282,6 +282,11 @@ impl Execution {
         self.graph.blockers()
     }
 
+    /// Returns the longest prefix of a row for whose decisions an instance waits.
+    pub(crate) fn awaited_prefix(&self, row: ReplicaId) -> u64 {
+        self.graph.awaited_prefix(row)
+    }
+
     /// Whether the instance is committed.
     pub fn is_committed(&self, instance: InstanceId) -> bool {
         self.graph.cell(instance).is_some()

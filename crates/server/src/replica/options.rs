@@ -19,7 +19,9 @@ use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::network::links::Delay;
 use epaxos_observe::network::topology::Topology;
-use epaxos_protocol::replica::{HOLD_AFTER, Options as ReplicaOptions, ReplyOn, Timeouts};
+use epaxos_protocol::replica::{
+    ASK_AFTER, HOLD_AFTER, Options as ReplicaOptions, ReplyOn, Timeouts,
+};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::removed::RemovedRule;
@@ -68,6 +70,8 @@ pub struct ClusterOptions {
     /// disables recovery. The actual time is at least twice `commit_delay`, so that delayed Commits
     /// arrive first.
     pub recover_after: Option<Duration>,
+    /// See [`ReplicaOptions::ask_after`]. The actual time is at least twice `commit_delay`, too.
+    pub ask_after: Option<Duration>,
     /// The random seed for timeouts that must differ between replicas, and for message loss,
     /// duplicates and delays.
     pub seed: u64,
@@ -134,6 +138,7 @@ impl ClusterOptions {
             reply_on: ReplyOn::default(),
             commit_delay: None,
             recover_after: Timeouts::default().recover,
+            ask_after: Some(ASK_AFTER),
             seed: 0,
             retention: Retention::default(),
             thresholds: Thresholds::default(),
@@ -216,6 +221,7 @@ impl ClusterOptions {
             single_acceptor: self.single_acceptor,
             hold_after: self.hold_after,
             resumes_snapshots: self.resumes_snapshots,
+            ask_after: self.ask_after.map(|after| after.max(delayed).max(ASK_AFTER)),
             reply_on: self.reply_on,
             seed: self.seed,
             retention: self.retention,

@@ -18,7 +18,8 @@ impl Options {
         let replicas = self.quorums.replicas();
         let Timeouts { fast_path, resend, resend_max, recover } = self.timeouts;
         let next = image.progress.membership.as_ref().and_then(|own| own.decision());
-        let mut timeouts = [fast_path, resend, resend_max].into_iter().chain(recover);
+        let mut timeouts =
+            [fast_path, resend, resend_max].into_iter().chain(recover).chain(self.ask_after);
         ensure!(
             replicas == image.progress.executed_by.len()
                 && self.permits_size(replicas)
@@ -91,6 +92,7 @@ pub(super) fn running(
             && valid.replicas(image.progress_requested),
         "the state of a peer is impossible"
     );
+    ensure!(image.asks.iter().all(|ask| exists(ask.instance)), "an awaited decision is impossible");
     let mut fetches = image.fetches.iter();
     ensure!(
         fetches.all(|(row, it)| valid.replica(*row) && is_peer(it.from) && it.bytes < COUNT_MAX),

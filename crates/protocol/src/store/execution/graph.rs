@@ -269,6 +269,10 @@ impl Graph {
         self.waiting.rows().map(|row| self.first_uncommitted(row))
     }
 
+    pub(crate) fn awaited_prefix(&self, row: ReplicaId) -> u64 {
+        self.waiting.awaited_prefix(row)
+    }
+
     /// Returns each row whose first gap has moved since the last report: the lowest key among the
     /// instances that wait for the row, and the new gap.
     pub(crate) fn moved_gaps(&mut self) -> Vec<(Key, InstanceId)> {

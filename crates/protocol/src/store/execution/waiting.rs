@@ -220,6 +220,11 @@ impl WaitingInstances {
         rows.filter(|(_, row)| !row.keys.is_empty()).map(|(row, _)| ReplicaId::from_index(row))
     }
 
+    /// Returns the most slots of a row that an instance waits for.
+    pub(crate) fn awaited_prefix(&self, row: ReplicaId) -> u64 {
+        self.rows[row.index()].by_end.last().map_or(0, |(end, ..)| *end)
+    }
+
     /// Returns the lowest key of the instances that wait for a row, if the first gap of the row has
     /// moved since the last report. `committed` is the slot of the gap, which is the length of the
     /// committed prefix.

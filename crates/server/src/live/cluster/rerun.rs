@@ -202,6 +202,7 @@ fn options(config: &ClusterConfig) -> ClusterOptions {
         batch: false,
         reply_on: own.reply_on,
         recover_after: own.timeouts.recover,
+        ask_after: own.ask_after,
         seed: own.seed,
         retention: own.retention,
         thresholds: own.thresholds,

@@ -56,6 +56,7 @@ impl PostcardCursor<'_> {
             single_acceptor: self.plain()?,
             hold_after: None,
             resumes_snapshots: false,
+            ask_after: None,
             reply_on: self.one_of(&[ReplyOn::Execute, ReplyOn::Commit])?,
             timeouts: Timeouts {
                 fast_path: self.duration()?,
