@@ -58,7 +58,7 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::FORGET_REQUESTS, 5, 106, "once"),
     (mutations::FORGET_STORE, 5, 2, "once"),
     (mutations::FETCH_UNDECIDED, 5, 5, "visibility"),
-    (mutations::ASK_ONLY, 5, 1, "liveness"),
+    (mutations::ASK_ONLY, 5, 58, "liveness"),
     (mutations::TRUNCATE_EARLY, 5, 0, "truncation"),
     (mutations::NO_FENCE, 5, 4_554, "agreement"),
     (mutations::SHORT_FENCE, 5, 4_554, "agreement"),

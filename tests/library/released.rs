@@ -206,7 +206,7 @@ fn each_former_name_means_the_present_one() {
         assert!(names::parse(present).is_some() && names::parse(former).is_none());
     }
     for (former, present) in Named::Event.renamed() {
-        let term = |name| Query::term(&format!("event={name}")).unwrap();
+        let term = |name| Query::checked([format!("event={name}")]).unwrap();
         assert_eq!(term(former), term(present));
     }
     for (former, present) in [

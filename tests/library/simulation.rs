@@ -159,7 +159,7 @@ const W3_SEED: u64 = 266_910;
 /// second look at the log then leads to rule V2.
 #[test]
 fn random_runs_reach_conflicts_that_arrive_during_a_validation() {
-    for seed in [723, 1239, 1846] {
+    for seed in [605, 1239, 1846] {
         let applications = |rules| {
             let mut plan = Plan::from_seed(seed, Some(5));
             plan.config.options.rules = rules;

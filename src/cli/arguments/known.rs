@@ -69,8 +69,8 @@ pub(crate) fn parse_cluster_size(text: &str) -> Result<usize, String> {
 pub(crate) const SIZES: [&str; 4] = ["3", "5", "7", "9"];
 
 /// The export formats, each with the `=` that separates it from the file.
-pub(crate) const EXPORTS: [&str; 8] =
-    ["shiviz=", "mermaid=", "dot=", "svg=", "csv=", "html=", "space-time=", "history="];
+pub(crate) const EXPORTS: [&str; 9] =
+    ["shiviz=", "mermaid=", "dot=", "svg=", "csv=", "html=", "space-time=", "history=", "trace="];
 
 #[cfg(test)]
 mod tests {

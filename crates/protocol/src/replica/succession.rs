@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::event::HeldFor;
 use crate::replica::{DurableStore, Options, Output, Replica};
 use crate::state::durable::Durable;
-use crate::terms::command::{Command, RequestId, StateMachine};
+use crate::terms::command::{Command, StateMachine};
 use crate::terms::epoch::{Epoch, Incarnation, Membership};
 use crate::terms::id::{InstanceId, ReplicaId};
 use crate::terms::message::Commit;
@@ -89,11 +89,10 @@ impl<M: StateMachine> Replica<M> {
         self.store.requests.open_images().into_iter().map(|open| open.command).collect()
     }
 
-    /// Returns the requests that have no answer yet, each with the time of its arrival.
-    pub fn waiting(&self) -> impl Iterator<Item = (RequestId, Time)> + use<M> {
+    /// Returns the commands that have no answer yet, each with the time of its arrival.
+    pub fn waiting(&self) -> impl Iterator<Item = (Command, Time)> + use<M> {
         let open = self.store.requests.open_images().into_iter();
-        open.filter(|open| open.answered.is_none())
-            .map(|open| (open.command.request, open.proposed))
+        open.filter(|open| open.answered.is_none()).map(|open| (open.command, open.proposed))
     }
 
     /// Treats the members as silent that have not started the epoch.
