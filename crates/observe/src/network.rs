@@ -6,6 +6,7 @@ pub mod fields;
 pub mod filter;
 pub mod links;
 pub mod load;
+pub mod phrases;
 pub mod query;
 pub mod slow_motion;
 pub mod topology;

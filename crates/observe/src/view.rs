@@ -1,7 +1,9 @@
 //! The state of a cluster as the monitor sees it, derived from the cluster's events.
 
+mod blocking;
 pub mod breakpoint;
 pub mod component_search;
+mod critical_path;
 pub mod edges;
 pub(crate) mod epoch_history;
 pub mod epochs;
@@ -12,9 +14,12 @@ pub mod interference;
 pub mod members;
 pub(crate) mod message_index;
 pub(crate) mod past_conditions;
+mod past_faults;
 pub(crate) mod perspective;
 pub(crate) mod replica_view;
 pub(crate) mod silence;
+pub mod wait;
+mod wait_cause;
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
@@ -25,15 +30,18 @@ use crate::events::log::{Entry, EntryId, Log};
 use crate::events::trace::TraceLine;
 use crate::metrics::counters::Counters;
 use crate::metrics::series::{Mark, Series};
-use crate::network::conditions::NetworkConditions;
+use crate::network::conditions::{HeldBy, NetworkConditions};
 use crate::network::fields::EventFields;
 use crate::network::load::LoadSettings;
+use crate::network::query::Query;
 use crate::network::slow_motion::SlowMotion;
 use crate::view::epoch_history::EpochHistory;
-use crate::view::in_flight::InFlight;
+use crate::view::in_flight::{Flight, InFlight};
 use crate::view::members::width;
 use crate::view::message_index::MessageIndex;
 use crate::view::past_conditions::PastConditions;
+use crate::view::past_faults::PastFaults;
+use crate::view::wait::KeptPaths;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -58,6 +66,8 @@ pub struct View {
     /// The monitor that has set the network conditions, if it is another one.
     pub conditions_by: Option<Arc<str>>,
     past_conditions: PastConditions,
+    past_faults: PastFaults,
+    kept_paths: KeptPaths,
     pub(crate) epoch_history: EpochHistory,
     /// The load that this cluster proposes. A replay has only its commands.
     pub load: Option<LoadSettings>,
@@ -97,6 +107,8 @@ impl View {
             conditions: NetworkConditions::default(),
             conditions_by: None,
             past_conditions: PastConditions::default(),
+            past_faults: PastFaults::default(),
+            kept_paths: KeptPaths::new(),
             epoch_history: EpochHistory::default(),
             load: None,
             breakpoint_hit: None,
@@ -149,6 +161,7 @@ impl View {
                 let is_reachable = self.replica(replica).unreachable.is_none();
                 if before.is_none() != is_reachable {
                     self.series.set_reachable(replica, is_reachable);
+                    self.record_availability(self.log.len());
                 }
                 self.record_skipping();
                 Vec::new()
@@ -205,6 +218,13 @@ impl View {
         if is_waiting { SlowMotion::default() } else { self.conditions.slow }
     }
 
+    /// Whether time alone brings a further step: by a message that no rule holds, a timer, or the load.
+    pub fn can_move(&self) -> bool {
+        self.in_flight.iter().any(|flight| flight.held != Some(HeldBy::Rule))
+            || self.replicas.iter().any(|replica| replica.up && replica.timer.is_some())
+            || self.load.is_some()
+    }
+
     fn waits_for_timer(&self) -> bool {
         self.in_flight.in_transit() + self.in_flight.delayed() == 0
             && self.replicas.iter().any(|replica| replica.up && replica.timer.is_some())
@@ -230,6 +250,11 @@ impl View {
         for replica in &mut self.replicas {
             replica.signs_of_life.record(id);
         }
+    }
+
+    fn record_availability(&mut self, since: EntryId) {
+        let unavailable = self.ids().filter(|id| !self.replica(*id).is_available()).collect();
+        self.past_faults.set_unavailable(since, unavailable);
     }
 
     fn change_conditions(&mut self, conditions: NetworkConditions) {
@@ -259,7 +284,8 @@ impl View {
 
     fn apply_step(&mut self, step: Arc<Step>) -> Vec<TraceLine> {
         self.widen(width(&step));
-        let entry = self.log.append(step);
+        let time = self.series.advance(&step);
+        let entry = self.log.append_at(step, time);
         if matches!(entry.step.input, StepInput::Restart) {
             self.record_return(entry.step.replica);
         }
@@ -286,13 +312,19 @@ impl View {
             receiver.change(&entry, &change);
             receiver.record_history(entry.id, &Event::Status(change));
         }
+        self.past_faults.add(&entry, self.log.truncated());
+        // Messages and proposals are nearly all steps, and start or stop no replica.
+        if !matches!(entry.step.input, StepInput::Deliver(_) | StepInput::Propose(_)) {
+            self.record_availability(entry.id);
+        }
+        self.keep_paths();
         let mut lines = TraceLine::of(&entry, self.trace_len);
         if self.replicas.iter().any(|replica| !replica.reserved.is_empty()) {
             for line in &mut lines {
                 line.is_reserved = line.instance().is_some_and(|id| self.is_reserved(id));
             }
         }
-        self.check_breakpoints(&entry, &lines);
+        self.check_breakpoints(&entry);
         self.trace_len += lines.len() as u64;
         self.trace.extend(lines.iter().cloned());
         // A trace line keeps its log entry in memory, so it goes with the entry.
@@ -368,19 +400,23 @@ impl View {
     }
 
     /// Checks whether an entry matches a breakpoint.
-    fn check_breakpoints(&mut self, entry: &Entry, lines: &[TraceLine]) {
+    fn check_breakpoints(&mut self, entry: &Arc<Entry>) {
         // Only the first match counts: other replicas may take further steps before the cluster
         // pauses.
         if self.conditions.breakpoints.is_empty() || !self.armed {
             return;
         }
-        let fields = self.entry_fields(entry);
-        let text = || lines.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
-        let met = self.conditions.breakpoints.iter().find(|at| at.matches(&fields, text));
-        if let Some(at) = met.cloned() {
-            self.breakpoint_hit = Some(BreakpointHit { entry: entry.id, at });
+        if let Some(hit) = self.first_match(&self.conditions.breakpoints, entry) {
+            self.breakpoint_hit = Some(hit);
             self.armed = false;
         }
+    }
+
+    /// Returns the first of these breakpoints that the latest entry matches.
+    pub fn first_match(&self, breakpoints: &[Query], entry: &Arc<Entry>) -> Option<BreakpointHit> {
+        let fields = self.entry_fields(entry);
+        let at = breakpoints.iter().find(|at| at.matches(&fields, || TraceLine::texts(entry)))?;
+        Some(BreakpointHit { entry: entry.id, at: at.clone() })
     }
 
     /// Returns the fields of a log entry: of its input and its effects, except sent messages. Each
@@ -429,6 +465,15 @@ impl View {
         all.map(|it| it.instance(id).filter(|_| Some(it.membership.number()) == epoch)).collect()
     }
 
+    /// Returns the messages in flight about an instance of an epoch, among the first [`FLIGHTS_SEARCHED`].
+    pub fn flights(&self, id: InstanceId, epoch: u64) -> impl Iterator<Item = &Flight> {
+        let indexed = self.message_index.as_ref().map(|index| index.flights(&self.in_flight, id));
+        let scanned =
+            self.in_flight.iter().take(if indexed.is_some() { 0 } else { FLIGHTS_SEARCHED });
+        let flights = indexed.into_iter().flatten().chain(scanned);
+        flights.filter(move |it| it.envelope.message.instance() == id && it.envelope.epoch == epoch)
+    }
+
     /// Returns the network conditions at an entry. None if too many changes followed.
     pub fn conditions_at(&self, entry: EntryId) -> Option<&NetworkConditions> {
         self.past_conditions.at(entry, &self.conditions)
@@ -444,6 +489,9 @@ impl View {
         self.trace_len - self.trace.len() as u64
     }
 }
+
+/// The longest scan of the messages in flight, in messages.
+pub const FLIGHTS_SEARCHED: usize = 10_000;
 
 /// How many log entries a view keeps by default.
 const LOG_CAPACITY: usize = 100_000;

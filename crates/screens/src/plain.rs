@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
+use crate::command::action::ScreenAction;
 use crate::command::front_end::FrontEnd;
 use crate::command::line::Line;
 use crate::model::actions::clocks::extend_charts;
@@ -30,6 +31,7 @@ use crate::plain::turn::{Turn, Wait, describe_open};
 use epaxos_observe::control::free_run::FREE_RUN_MAX;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::ClusterEvent;
+use epaxos_observe::network::query::Query;
 use epaxos_observe::view::View;
 
 /// A monitor without a screen. Its front end passes lines and reports, and then takes the lines to print and
@@ -361,6 +363,11 @@ impl PlainMonitor {
             self.said.extend(view);
             return Ok(());
         }
+        match &line.action {
+            Action::Screen(ScreenAction::Filter(text)) => return self.set_filter(text),
+            Action::Screen(ScreenAction::OpenFilter) => return self.set_filter(""),
+            _ => {}
+        }
         self.monitor.check_line(&line, cx.front_end().performs(&line.action))?;
         let first = cx.view().log.len();
         let takes_steps = line.action.script().is_some()
@@ -380,6 +387,17 @@ impl PlainMonitor {
             self.said.extend(steps(cx.view(), first));
             cx.feedback.unprinted.retain(|notice| !matches!(notice, Notice::Position(_)));
         }
+        Ok(())
+    }
+
+    /// Sets the filter of the trace and of the clients. Without terms, removes it.
+    fn set_filter(&mut self, text: &str) -> Result<(), String> {
+        Query::advice(text).map_or(Ok(()), Err)?;
+        let filter = Query::parse(text);
+        let shown =
+            if filter.is_empty() { "all".to_owned() } else { format!("what matches {filter}") };
+        self.said.push(format!("trace and clients show {shown}"));
+        self.monitor.context.trace_filter = filter;
         Ok(())
     }
 

@@ -24,6 +24,7 @@ use crate::model::actions::questions::sync_questions;
 use crate::model::actions::syncing::sync_derived;
 use crate::model::context::selection::Selection;
 use crate::model::context::{Context, Navigation, Ticked};
+use crate::panes::clients::ClientsPane;
 use crate::panes::lesson;
 use crate::panes::log::LogPane;
 use crate::panes::sites;
@@ -295,6 +296,7 @@ impl Screens {
         cx.selection.is_held(cx.showing())
             || !self.panes.of::<TracePane>().list.follow
             || self.panes.of::<SpaceTimePane>().rows.is_held()
+            || self.panes.of::<ClientsPane>().is_held
             || self.panes.of::<LogPane>().is_held()
     }
 

@@ -4,6 +4,7 @@ use tracing::{info, warn};
 
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_observe::events::trace::reach;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::ReplicaId;
@@ -13,11 +14,17 @@ const LOG_TARGET: &str = "epaxos_tui::cluster";
 /// Logs the turning points among the reports of a cluster.
 pub(crate) fn log_turning_points(reports: &[Report]) {
     for report in reports {
-        if let Report::Event(ClusterEvent::Step(step)) = report {
-            log_input(step);
-            for event in step.effects.iter().filter_map(Effect::event) {
-                log_event(step.replica, event);
+        match report {
+            Report::Event(ClusterEvent::Step(step)) => {
+                log_input(step);
+                for event in step.effects.iter().filter_map(Effect::event) {
+                    log_event(step.replica, event);
+                }
             }
+            Report::Event(ClusterEvent::Reachability { replica, failure: Some(reason) }) => {
+                warn!(target: LOG_TARGET, "{replica} is unreachable: {reason}");
+            }
+            _ => {}
         }
     }
 }
@@ -27,9 +34,10 @@ fn log_input(step: &Step) {
     match &step.input {
         StepInput::Crash => warn!(target: LOG_TARGET, "{replica} has crashed"),
         StepInput::Panic(reason) => warn!(target: LOG_TARGET, "{replica} has failed: {reason}"),
-        StepInput::Unreachable(reason) => {
-            warn!(target: LOG_TARGET, "{replica} is unreachable: {reason}");
+        StepInput::Unreachable(peers) if peers.is_empty() => {
+            info!(target: LOG_TARGET, "{replica} {}", reach(*peers));
         }
+        StepInput::Unreachable(peers) => warn!(target: LOG_TARGET, "{replica} {}", reach(*peers)),
         StepInput::Restart => info!(target: LOG_TARGET, "{replica} has restarted"),
         StepInput::Wipe(_) => warn!(target: LOG_TARGET, "{replica} starts with an empty disk"),
         StepInput::Change(request) => {

@@ -1,17 +1,22 @@
 //! Answers: a list of clauses, most with a link to their evidence.
 
+use std::time::Duration;
+
 use crate::explain::evidence::Evidence;
 use crate::explain::phrase::line;
 use epaxos_observe::events::log::EntryId;
+use epaxos_observe::text::time::short_duration;
 use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
 /// The answer to a question that a user asks with `why`, such as "Why did R0.0 take the slow path?"
 /// Its clauses, joined with spaces, form one short paragraph.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
+    /// The lines above the question: the outcome of a wait, or a whole message.
+    pub facts: Vec<String>,
     /// The question as a sentence.
     pub question: String,
-    /// The answer, clause by clause.
+    /// The answer, clause by clause. The parts of a wait come first.
     pub clauses: Vec<Clause>,
 }
 
@@ -22,6 +27,21 @@ pub struct Clause {
     pub text: String,
     /// The evidence or the subject, if the user can open it.
     pub link: Option<ClauseLink>,
+    /// Its share of a wait. Such a clause is a row of a picture, and no part of the paragraph.
+    pub bar: Option<Bar>,
+}
+
+/// The place of a part within a wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Bar {
+    /// The time before it.
+    pub start: Duration,
+    /// Its duration.
+    pub took: Duration,
+    /// The duration of the wait.
+    pub whole: Duration,
+    /// Whether a fault has caused it.
+    pub is_fault: bool,
 }
 
 /// An item that the user can open from a clause.
@@ -41,8 +61,18 @@ pub enum ClauseLink {
 impl Answer {
     /// Returns the answer as one paragraph.
     pub fn paragraph(&self) -> String {
-        let texts: Vec<_> = self.clauses.iter().map(|clause| clause.text.as_str()).collect();
+        let prose = self.clauses.iter().filter(|clause| clause.bar.is_none());
+        let texts: Vec<_> = prose.map(|clause| clause.text.as_str()).collect();
         texts.join(" ")
+    }
+
+    /// Returns all of it as text without a picture.
+    pub fn lines(&self) -> Vec<String> {
+        let parts = self.clauses.iter().filter_map(|clause| {
+            Some(format!("{:>7}  {}", short_duration(clause.bar?.took), clause.text))
+        });
+        let answer = [self.question.clone(), self.paragraph()];
+        self.facts.iter().cloned().chain(parts).chain(answer).collect()
     }
 }
 
@@ -68,7 +98,7 @@ impl<'a> AnswerBuilder<'a> {
             ClauseLink::Instance(..) | ClauseLink::Replica(_) => true,
         };
         let link = link.into().filter(is_available);
-        self.clauses.push(Clause { text: line(text), link });
+        self.clauses.push(Clause { text: line(text), link, bar: None });
     }
 
     /// Returns the observer for an instance: the replica whose local state the answer uses.
@@ -82,6 +112,6 @@ impl<'a> AnswerBuilder<'a> {
     }
 
     pub(super) fn build(self, question: String) -> Answer {
-        Answer { question: line(question), clauses: self.clauses }
+        Answer { facts: Vec::new(), question: line(question), clauses: self.clauses }
     }
 }

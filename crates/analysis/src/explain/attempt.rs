@@ -291,7 +291,7 @@ impl Reachability {
             let link = LinkId { from: at, to: peer };
             let is_cut = |link| evidence.0.conditions.cuts.contains(&link);
             match (is_cut(link), is_cut(link.reversed())) {
-                _ if !evidence.replica(peer).up => reachability.down.push(peer),
+                _ if !evidence.replica(peer).is_available() => reachability.down.push(peer),
                 _ if !evidence.has(peer) => reachability.absent.push(peer),
                 (true, true) => reachability.cut[0].push(peer),
                 (true, false) => reachability.cut[1].push(peer),

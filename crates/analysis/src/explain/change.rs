@@ -2,11 +2,12 @@
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::attempt::Reachability;
-use crate::explain::evidence::{Evidence, FLIGHTS, sent};
+use crate::explain::evidence::Evidence;
 use crate::explain::execution;
 use crate::explain::phrase::{have, names, whereabouts};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::EntryId;
+use epaxos_observe::view::FLIGHTS_SEARCHED;
 use epaxos_observe::view::epochs::MemberState;
 use epaxos_protocol::terms::epoch::{Epoch, Standing};
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -106,7 +107,7 @@ struct ChangeRound<'a> {
 impl<'a> ChangeRound<'a> {
     fn find(evidence: Evidence<'a>) -> Option<Self> {
         let recent = || evidence.before(evidence.0.log.len());
-        let all = recent().flat_map(|entry| sent(entry).map(|it| (entry.id, it)));
+        let all = recent().flat_map(|entry| entry.sent().map(|it| (entry.id, it)));
         let requests = all.filter(|(_, it)| {
             it.epoch == evidence.epoch()
                 && matches!(it.message.kind(), MessageKind::Seal | MessageKind::Close)
@@ -221,8 +222,8 @@ fn explain_flights(
     otherwise: &str,
 ) {
     let (evidence, all) = (builder.evidence, &builder.evidence.0.in_flight);
-    let mut flights = all.iter().take(FLIGHTS).filter(|it| helps(&it.envelope)).peekable();
-    if flights.peek().is_none() && all.len() <= FLIGHTS {
+    let mut flights = all.iter().take(FLIGHTS_SEARCHED).filter(|it| helps(&it.envelope)).peekable();
+    if flights.peek().is_none() && all.len() <= FLIGHTS_SEARCHED {
         builder.add(format!("No message that would help is on its way; {otherwise}."), None);
     }
     for flight in flights.take(MESSAGES_LISTED) {

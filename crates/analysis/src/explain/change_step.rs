@@ -1,6 +1,5 @@
 //! Phrases for the steps of a change of the members: its inputs, messages, events and its timer.
 
-use crate::explain::evidence::sent;
 use crate::explain::phrase::names;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
@@ -71,7 +70,7 @@ pub(super) fn requests(entry: &Entry) -> impl Iterator<Item = String> {
         (MessageKind::FetchEpoch, "asks", "for the present epoch", true),
     ];
     phrases.into_iter().filter_map(move |(kind, verb, what, is_told)| {
-        let mut to = sent(entry).filter(|it| it.message.kind() == kind).map(|it| it.to).peekable();
+        let mut to = entry.sent().filter(|it| it.message.kind() == kind).map(|it| it.to).peekable();
         (is_told && to.peek().is_some()).then(|| format!("{verb} {} {what}", names(to)))
     })
 }

@@ -1,6 +1,5 @@
 //! Phrases about the content of messages and the results of commands.
 
-use crate::explain::evidence::sent;
 use crate::explain::phrase::names;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::results::brief;
@@ -66,7 +65,7 @@ pub(super) fn recovery_state(reply: &RecoverReply, id: InstanceId) -> String {
 
 /// Describes the reply to a recovery that an entry sends, as a predicate.
 pub(super) fn recovery_report(entry: &Entry) -> Option<String> {
-    sent(entry).find_map(|it| match &it.message {
+    entry.sent().find_map(|it| match &it.message {
         Message::RecoverReply(reply) => {
             Some(format!("reports to {} that it {}", it.to, recovery_state(reply, reply.instance)))
         }
@@ -76,7 +75,7 @@ pub(super) fn recovery_report(entry: &Entry) -> Option<String> {
 
 /// Returns the reply to a validation that an entry sends.
 pub(super) fn validation(entry: &Entry) -> Option<&ValidateReply> {
-    sent(entry).find_map(|it| match &it.message {
+    entry.sent().find_map(|it| match &it.message {
         Message::ValidateReply(reply) => Some(reply),
         _ => None,
     })

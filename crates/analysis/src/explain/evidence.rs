@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::network::conditions::Delivery;
 use epaxos_observe::network::links::LinkId;
@@ -258,19 +258,13 @@ impl<'a> Evidence<'a> {
         known.into_iter().chain(recorded).reduce(first)
     }
 
-    /// Returns the fate of a message that the entry `sent` sent, if it was lost. Returns `None` if
-    /// it was not lost, if the event log no longer keeps the loss, or if the loss came more than
-    /// [`SEARCHED`] entries later.
-    pub(super) fn undelivered(self, id: MessageId, sent: EntryId) -> Option<Undelivered> {
-        (sent + 1..self.0.log.len()).take(SEARCHED).find_map(|entry| {
-            let entry = self.0.log.get(entry)?;
-            match &entry.step.input {
-                StepInput::Drop(envelope) if envelope.id == id => {
-                    Some(Undelivered::Dropped(entry.id))
-                }
-                StepInput::Lose(envelope) if envelope.id == id => Some(Undelivered::Lost(entry.id)),
-                _ => None,
-            }
+    /// Returns the fate of a message that the entry `by` sent, if it was lost and the event log still keeps the loss.
+    pub(super) fn undelivered(self, sent: &Envelope, by: EntryId) -> Option<Undelivered> {
+        let mut losses = self.0.losses(sent.message.instance());
+        let (entry, _) = losses.find(|(entry, lost)| entry.id > by && lost.id == sent.id)?;
+        Some(match entry.step.input {
+            StepInput::Lose(_) => Undelivered::Lost(entry.id),
+            _ => Undelivered::Dropped(entry.id),
         })
     }
 
@@ -304,14 +298,9 @@ impl<'a> Evidence<'a> {
         few.then(|| entries.filter_map(move |entry| self.0.log.get(entry)).filter(is_own))
     }
 
-    /// Returns the messages in flight about an instance, among the first [`FLIGHTS`].
+    /// Returns the messages in flight about an instance.
     pub(super) fn flights(self, id: InstanceId) -> impl Iterator<Item = &'a Flight> {
-        let indexed =
-            self.0.message_index.as_ref().map(|index| index.flights(&self.0.in_flight, id));
-        let scanned = self.0.in_flight.iter().take(if indexed.is_some() { 0 } else { FLIGHTS });
-        let flights = indexed.into_iter().flatten().chain(scanned);
-        flights
-            .filter(move |it| it.envelope.message.instance() == id && it.envelope.epoch == self.1)
+        self.0.flights(id, self.1)
     }
 
     /// Returns up to [`SEARCHED`] entries from `entry` on, oldest first.
@@ -372,19 +361,8 @@ pub(super) fn why_lost(
     (then.delivery_of(envelope) == Delivery::Lost).then(text)
 }
 
-/// Returns the messages that an entry sent.
-pub(super) fn sent(entry: &Entry) -> impl Iterator<Item = &Envelope> {
-    entry.step.effects.iter().filter_map(|effect| match effect {
-        Effect::Send(envelope) => Some(envelope),
-        Effect::Reply(_) | Effect::Event(_) => None,
-    })
-}
-
 /// The longest search for entries without an index, in entries.
 const SEARCHED: usize = 2_000;
 
 /// The longest scan for the messages between replicas, in entries.
 const SCANNED: u64 = 5_000;
-
-/// The longest scan of the messages in flight, in messages.
-pub(super) const FLIGHTS: usize = 10_000;

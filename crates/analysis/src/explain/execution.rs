@@ -2,7 +2,7 @@
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::order::route;
-use crate::explain::phrase::{named, names};
+use crate::explain::phrase::{absence, named, names};
 use crate::explain::progress;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::text::count::counted;
@@ -20,8 +20,9 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String
         executed(builder, at, id, known);
         return format!("When did {at} execute {named}?");
     }
-    if !evidence.replica(at).up {
-        builder.add(format!("{at} is down and executes nothing."), ClauseLink::Replica(at));
+    if !evidence.replica(at).is_available() {
+        let text = format!("{} and executes nothing.", absence(evidence, at));
+        builder.add(text, ClauseLink::Replica(at));
     }
     match evidence.instance(at, id) {
         None => {
@@ -48,7 +49,7 @@ fn unexecuted_at(builder: &AnswerBuilder<'_>, id: InstanceId) -> ReplicaId {
     let misses = evidence.replicas().filter(|at| !evidence.is_executed(*at, id));
     let rank = |at: &ReplicaId| {
         let phase = evidence.instance(*at, id).map(|known| known.phase);
-        (evidence.replica(*at).up, phase, *at == id.replica, std::cmp::Reverse(*at))
+        (evidence.replica(*at).is_available(), phase, *at == id.replica, std::cmp::Reverse(*at))
     };
     misses.max_by_key(rank).unwrap_or(observer)
 }
@@ -109,8 +110,9 @@ fn blocked(builder: &mut AnswerBuilder<'_>, at: ReplicaId, id: InstanceId, known
     let evidence = builder.evidence;
     builder.add(format!("{at} has committed {id}."), ClauseLink::Entry(known.since));
     let Some(on) = evidence.replica(at).waits_for(id) else {
-        if evidence.replica(at).up {
-            let text = format!("{at} has not reported which instance it waits for.");
+        if evidence.replica(at).is_available() {
+            let text =
+                format!("{at} has all decisions that it needs, as far as the monitor has seen.");
             builder.add(text, ClauseLink::Instance(id, Some(at)));
         }
         return;

@@ -1,7 +1,7 @@
 //! Explains why a replica ignored a message.
 
 use crate::explain::change_step;
-use crate::explain::evidence::{Evidence, sent};
+use crate::explain::evidence::Evidence;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_protocol::event::{Event, Reason};
@@ -19,7 +19,7 @@ pub(super) fn why_ignored(evidence: Evidence<'_>, entry: &Entry, reason: Reason)
     }
     let (at, id) = (entry.step.replica, envelope.message.instance());
     let kind = envelope.message.kind();
-    let answers = sent(entry).next().is_some();
+    let answers = entry.sent().next().is_some();
     let earlier = evidence.changes(at, id).filter(|change| change.id() < entry.id);
     let last = earlier.last();
     match reason {

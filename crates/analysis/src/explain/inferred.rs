@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::attempt::{BallotAttempt, JOINING, PROPOSING, Reachability, VOTING};
-use crate::explain::evidence::{Evidence, RecordedChange, sent};
+use crate::explain::evidence::{Evidence, RecordedChange};
 use crate::explain::phrase::{by_path, named, names, no_tie, tie, whereabouts};
 use crate::explain::question::About;
 use crate::explain::{ballot, order};
@@ -58,7 +58,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, about: About) -> Option<S
 
 /// Says why no state of an instance is known.
 pub(super) fn why_unknown(evidence: Evidence<'_>, id: InstanceId) -> String {
-    let mut messages = evidence.since(0).flat_map(|entry| sent(entry));
+    let mut messages = evidence.since(0).flat_map(|entry| entry.sent());
     if messages.any(|envelope| envelope.message.instance() == id) {
         format!(
             "Messages name {id}, but they lack the fields that show its state, as part A of the lab allows. \

@@ -2,7 +2,7 @@
 //! instances that it knew by then.
 
 use crate::explain::answer::ClauseLink;
-use crate::explain::evidence::{Evidence, RecordedChange, RecordedFact, sent};
+use crate::explain::evidence::{Evidence, RecordedChange, RecordedFact};
 use crate::explain::phrase::{short, tie};
 use epaxos_observe::events::log::EntryId;
 use epaxos_protocol::event::{Cause, Event};
@@ -116,7 +116,7 @@ fn validated(
 ) -> Option<RecordedFact<'_, Payload>> {
     let recoverers = evidence.replicas().flat_map(|at| evidence.entries(at, other));
     let asked = recoverers.flat_map(|entry| {
-        let validates = sent(entry).filter_map(|envelope| match &envelope.message {
+        let validates = entry.sent().filter_map(|envelope| match &envelope.message {
             Message::Validate(validate) if validate.instance == other => Some((envelope, validate)),
             _ => None,
         });

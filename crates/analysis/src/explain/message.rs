@@ -8,6 +8,7 @@ use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::network::conditions::Delivery;
 use epaxos_observe::text::count::counted;
+use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::MessageId;
 use epaxos_protocol::terms::message::Envelope;
 
@@ -32,15 +33,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: MessageId) -> String 
         }
         return format!("Where is {id}, {message}?");
     }
-    let ended_at = evidence.before(view.log.len()).find_map(|entry| match &entry.step.input {
-        StepInput::Deliver(envelope) | StepInput::Drop(envelope) | StepInput::Lose(envelope)
-            if envelope.id == id =>
-        {
-            Some((entry, envelope))
-        }
-        _ => None,
-    });
-    let Some((end, envelope)) = ended_at else {
+    let Some((end, envelope)) = end_of(view, id) else {
         explain_unknown(builder, id);
         return format!("Where is {id}?");
     };
@@ -53,7 +46,19 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: MessageId) -> String 
     format!("What happened to {id}, {}?", envelope.message)
 }
 
-/// Explains a message that is not in flight and whose end is not in the recent event log.
+/// Returns the last step that has delivered or lost a message of this name, with the message.
+pub(super) fn end_of(view: &View, id: MessageId) -> Option<(&Entry, &Envelope)> {
+    view.log.iter().rev().find_map(|entry| match &entry.step.input {
+        StepInput::Deliver(envelope) | StepInput::Drop(envelope) | StepInput::Lose(envelope)
+            if envelope.id == id =>
+        {
+            Some((&**entry, envelope))
+        }
+        _ => None,
+    })
+}
+
+/// Explains a message that is not in flight and whose end is not in the event log.
 fn explain_unknown(builder: &mut AnswerBuilder<'_>, id: MessageId) {
     let evidence = builder.evidence;
     let sends: u64 = evidence.replica(id.sender).counters.sends.iter().sum();
@@ -64,9 +69,9 @@ fn explain_unknown(builder: &mut AnswerBuilder<'_>, id: MessageId) {
             counted(sends, "message"),
         )
     } else if id.copy > 0 {
-        "This copy is not on its way, and the latest steps do not mention it.".to_owned()
+        "This copy is not on its way, and no step in the log mentions it.".to_owned()
     } else {
-        "It is no longer on its way. Its end is too long ago to show.".to_owned()
+        "It is no longer on its way. The log no longer keeps its steps.".to_owned()
     };
     builder.add(text, ClauseLink::Replica(id.sender));
 }
@@ -74,11 +79,14 @@ fn explain_unknown(builder: &mut AnswerBuilder<'_>, id: MessageId) {
 /// Explains which copies were made of a message, or of which message it is a copy.
 fn explain_copies(builder: &mut AnswerBuilder<'_>, end: &Entry, id: MessageId) {
     let evidence = builder.evidence;
-    let made = evidence.before(end.id).filter_map(|entry| match &entry.step.input {
-        StepInput::Duplicate(original, copy) if original.id == id || *copy == id => {
-            Some((original.id, *copy, entry.id))
+    let in_flight = (end.cause.unwrap_or(end.id)..end.id).rev();
+    let made = in_flight.filter_map(|entry| evidence.0.log.get(entry)).filter_map(|entry| {
+        match &entry.step.input {
+            StepInput::Duplicate(original, copy) if original.id == id || *copy == id => {
+                Some((original.id, *copy, entry.id))
+            }
+            _ => None,
         }
-        _ => None,
     });
     let made: Vec<_> = made.collect();
     if let Some((original, _, entry)) = made.iter().find(|(_, copy, _)| *copy == id) {

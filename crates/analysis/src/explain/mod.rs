@@ -11,6 +11,7 @@
 //! - `attempt.rs`: the replies that a replica has received in a ballot that it started.
 //! - [`sentence()`]: describes one entry of the event log in one sentence.
 //! - `standing.rs`: who tries to decide an instance now, and who could take over.
+//! - `wait.rs`: the words for what a client waits for; `timed.rs`: what a monitor adds to an answer.
 //! - [`Story`]: the short form of the answers about one instance, told while it happens.
 //! - The other files each answer one kind of question.
 //!
@@ -50,6 +51,8 @@ mod slow_path;
 mod split;
 mod standing;
 mod story;
+mod timed;
+mod wait;
 
 use crate::explain::answer::{Answer, AnswerBuilder};
 use crate::explain::evidence::Evidence;
@@ -62,6 +65,8 @@ use epaxos_protocol::terms::id::{Ballot, InstanceId};
 pub use crate::explain::open::{Obstacle, waits_for};
 pub use crate::explain::sentence::sentence;
 pub use crate::explain::story::{Story, StoryLine};
+pub use crate::explain::timed::explain_with_times;
+pub use crate::explain::wait::part_summary;
 
 /// Answers a question from the view. Every question gets an answer, even if it only says that no
 /// replica knows the instance.
@@ -141,6 +146,12 @@ fn answer(builder: &mut AnswerBuilder<'_>, about: About) -> String {
             .or_else(|| change::explain(builder, id))
             .unwrap_or_else(|| replica::explain(builder, id)),
     }
+}
+
+/// Refuses a question about an instance that no replica knows or has truncated.
+pub fn check_instances(view: &View, question: &Question) -> Result<(), String> {
+    let unknown = question.instances().into_iter().find(|id| !is_known(view, *id));
+    unknown.map_or(Ok(()), |id| Err(format!("no replica knows {id}")))
 }
 
 /// Returns whether any replica knows or has truncated an instance. Questions about such an instance

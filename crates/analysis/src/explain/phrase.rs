@@ -33,6 +33,14 @@ pub(super) fn have(replicas: &[ReplicaId]) -> String {
     format!("{} {verb}", names(replicas))
 }
 
+/// Says that a replica is not available, as a clause.
+pub(super) fn absence(evidence: Evidence<'_>, id: ReplicaId) -> String {
+    match &evidence.replica(id).unreachable {
+        Some(reason) => format!("{id} is unreachable ({reason})"),
+        None => format!("{id} is down"),
+    }
+}
+
 /// Names a message by its kind, and its instance if it has one: `Commit for R0.0`.
 pub(super) fn kind_for(kind: MessageKind, id: InstanceId) -> String {
     id.real().map_or_else(|| kind.to_string(), |id| format!("{kind} for {id}"))
@@ -43,7 +51,7 @@ pub(super) fn short(payload: &Payload) -> String {
     shorten(&payload.to_string())
 }
 
-fn shorten(text: &str) -> String {
+pub(super) fn shorten(text: &str) -> String {
     match text.char_indices().nth(PAYLOAD_CHARACTERS) {
         None => text.to_owned(),
         Some((end, _)) => format!("{}…", &text[..end]),

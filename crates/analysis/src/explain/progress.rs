@@ -4,12 +4,13 @@
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::attempt::{BallotAttempt, JOINING, PROPOSING, Reachability, Replies, VOTING};
 use crate::explain::cut;
-use crate::explain::evidence::{Evidence, FLIGHTS, sent};
-use crate::explain::phrase::{have, names, whereabouts};
+use crate::explain::evidence::Evidence;
+use crate::explain::phrase::{absence, have, names, whereabouts};
 use crate::explain::rule::{conflicts, explain_rule};
 use crate::explain::slow_path::explain_slow_path;
 use crate::explain::standing::{Standing, Takeover, helpful_flights};
 use epaxos_observe::network::links::LinkId;
+use epaxos_observe::view::FLIGHTS_SEARCHED;
 use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::event::{Rule, TimerKind};
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -48,8 +49,8 @@ pub(super) fn explain_not_committed(
         return;
     }
     let sent = decided.and_then(|decided| {
-        let commit = sent(decided.entry).find(|envelope| is_commit(envelope, at))?;
-        Some((commit, evidence.undelivered(commit.id, decided.id())))
+        let commit = decided.entry.sent().find(|envelope| is_commit(envelope, at))?;
+        Some((commit, evidence.undelivered(commit, decided.id())))
     });
     let (text, link) = match sent {
         Some((commit, Some(fate))) => {
@@ -59,7 +60,7 @@ pub(super) fn explain_not_committed(
         _ => (format!("No Commit to {at} is on its way."), None),
     };
     builder.add(text, link.map(ClauseLink::Entry));
-    if evidence.replica(at).up {
+    if evidence.replica(at).is_available() {
         explain_next_request(builder, at, id);
     }
 }
@@ -67,11 +68,14 @@ pub(super) fn explain_not_committed(
 /// Explains when a replica that has missed a decision will ask for it.
 fn explain_next_request(builder: &mut AnswerBuilder<'_>, at: ReplicaId, id: InstanceId) {
     let evidence = builder.evidence;
-    let waits = evidence.instance(at, id).is_some()
-        || evidence.replica(at).membership.decision().is_some()
-        || evidence.replica(at).open.iter().take(SEARCHED).any(|open| {
-            evidence.instance(at, *open).is_some_and(|known| known.blocked_on == Some(id))
-        });
+    let replica = evidence.replica(at);
+    let needs_it = |open: &InstanceId| {
+        let known = evidence.instance(at, *open).filter(|known| known.phase.is_committed());
+        known.is_some_and(|known| known.attributes.deps.contains(id))
+    };
+    let blocks = replica.open.iter().take(SEARCHED).any(needs_it);
+    let waits =
+        blocks || evidence.instance(at, id).is_some() || replica.membership.decision().is_some();
     let recovers = evidence.0.config.options.timeouts.recover.is_some();
     let text = match (own_timer(evidence, at, id), waits, recovers) {
         (Some(TimerKind::FastPath), ..) => {
@@ -80,6 +84,10 @@ fn explain_next_request(builder: &mut AnswerBuilder<'_>, at: ReplicaId, id: Inst
         (Some(TimerKind::Resend), ..) => {
             format!("{at} will ask the other replicas again when its resend timer fires.")
         }
+        _ if blocks && evidence.0.config.options.ask_after.is_some() => format!(
+            "{at} asks for it with its first step after a retransmission delay{}.",
+            if recovers { ", or else when its recover timer fires" } else { "" }
+        ),
         (_, true, true) => {
             format!("{at} will ask the other replicas when its recover timer fires.")
         }
@@ -138,11 +146,11 @@ pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId)
         builder.add(format!("{proposer} has lost its disk."), ClauseLink::Replica(proposer));
         return explain_takeover(builder, id, proposer);
     }
-    if !evidence.replica(proposer).up {
+    if !evidence.replica(proposer).is_available() {
         if let Some((attempt, replies)) = attempt.and_then(|it| Some((it, it.replies(evidence)?))) {
             attempt.explain_lost_replies(builder, &replies);
         }
-        builder.add(format!("{proposer} is down."), ClauseLink::Replica(proposer));
+        builder.add(format!("{}.", absence(evidence, proposer)), ClauseLink::Replica(proposer));
         return explain_takeover(builder, id, proposer);
     }
     let stuck = Reachability::of(evidence, proposer).explain(builder);
@@ -373,7 +381,7 @@ fn explain_messages(builder: &mut AnswerBuilder<'_>, attempt: BallotAttempt, stu
     if let Some(replies) = &replies {
         attempt.explain_losses(builder, replies);
     }
-    if flights.is_empty() && !stuck && evidence.0.in_flight.len() <= FLIGHTS {
+    if flights.is_empty() && !stuck && evidence.0.in_flight.len() <= FLIGHTS_SEARCHED {
         let next = next(evidence, attempt, replies.as_ref());
         let text = format!("No message that would help is on its way to or from {proposer}{next}.");
         builder.add(text, ClauseLink::Replica(proposer));

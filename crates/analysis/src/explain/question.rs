@@ -70,7 +70,9 @@ impl Question {
         let missing = match at {
             Some(at) => !evidence.is_executed(at, id),
             // Ignore replicas that are down or that have not learned the decision.
-            None => evidence.replicas().any(|at| evidence.replica(at).up && committed(at)),
+            None => {
+                evidence.replicas().any(|at| evidence.replica(at).is_available() && committed(at))
+            }
         };
         about(match decided.payload {
             _ if missing => About::Executed(id),
@@ -126,7 +128,7 @@ impl Question {
         let executed = |at: ReplicaId| view.replica(at).executed_total();
         let replicas = || view.replicas_in(view.epoch_number());
         let most = replicas().map(executed).max()?;
-        let lags = |at: &ReplicaId| view.replica(*at).up && executed(*at) < most;
+        let lags = |at: &ReplicaId| view.replica(*at).is_available() && executed(*at) < most;
         replicas().find(lags).map(|at| Self::new(About::Replica(at)))
     }
 

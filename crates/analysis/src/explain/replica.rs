@@ -14,6 +14,14 @@ use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> String {
     let evidence = builder.evidence;
     let question = format!("What keeps {at} behind?");
+    if let Some(reason) = &evidence.replica(at).unreachable {
+        let text = format!(
+            "The monitor cannot reach {at}: {reason}. Its process has ended, or its host is cut off. Once it runs \
+             again, it fetches what it has missed."
+        );
+        builder.add(text, ClauseLink::Replica(at));
+        return question;
+    }
     if let Some((by, first)) = evidence.replica(at).lagging {
         let text = format!(
             "{at} has not executed {first}, which {by} has truncated. {at} fetches a snapshot, and \

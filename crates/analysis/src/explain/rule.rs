@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
-use crate::explain::evidence::{Evidence, RecordedChange, sent};
+use crate::explain::evidence::{Evidence, RecordedChange};
 use crate::explain::knowledge::proposal_or_reply;
 use crate::explain::phrase::{named, names};
 use epaxos_observe::events::cluster_event::StepInput;
@@ -178,7 +178,7 @@ fn is_in_quorum(
     recoverer: ReplicaId,
     ballot: Ballot,
 ) -> bool {
-    let sent = evidence.entries(recoverer, id).flat_map(|entry| sent(entry));
+    let sent = evidence.entries(recoverer, id).flat_map(|entry| entry.sent());
     let mut asked = sent.filter(|envelope| match &envelope.message {
         Message::Validate(validate) => validate.instance == id && validate.ballot == ballot,
         _ => false,

@@ -6,7 +6,7 @@ use crate::explain::content::{
     changed_reply, conflicts, dependencies, differs, finding, recovery_report, recovery_state,
     results_of, validation,
 };
-use crate::explain::evidence::{Evidence, sent};
+use crate::explain::evidence::Evidence;
 use crate::explain::held;
 use crate::explain::ignored::why_ignored;
 use crate::explain::inferred;
@@ -480,7 +480,7 @@ Event::SnapshotInstalled { from, number, .. } => self.add(format!(
             TimerKind::Resend => {
                 self.add(format!("times out waiting for replies about {id}"));
                 self.add_silent(id);
-                let again = sent(self.entry).filter(|it| it.message.instance() == id);
+                let again = self.entry.sent().filter(|it| it.message.instance() == id);
                 let again: Vec<_> = again.map(|envelope| envelope.to).collect();
                 let mut events = self.entry.events();
                 // The event `Recovering` already describes a new attempt.
@@ -497,7 +497,7 @@ Event::SnapshotInstalled { from, number, .. } => self.add(format!(
 
     /// Returns the replica that this step asks for a snapshot.
     fn asked_for_snapshot(&self) -> Option<ReplicaId> {
-        let mut sent = sent(self.entry);
+        let mut sent = self.entry.sent();
         sent.find_map(|it| (it.message.kind() == MessageKind::FetchSnapshot).then_some(it.to))
     }
 
@@ -515,7 +515,7 @@ Event::SnapshotInstalled { from, number, .. } => self.add(format!(
 
     /// Adds the receivers of a request that the entry sends.
     fn add_request(&mut self, id: InstanceId, kind: MessageKind, what: &str) {
-        let asked = sent(self.entry).filter(|envelope| {
+        let asked = self.entry.sent().filter(|envelope| {
             envelope.message.kind() == kind && envelope.message.instance() == id
         });
         let asked: Vec<_> = asked.map(|envelope| envelope.to).collect();

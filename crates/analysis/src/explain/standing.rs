@@ -64,7 +64,7 @@ impl Takeover {
         evidence.0.config.options.timeouts.recover?;
         let knows = |at: &ReplicaId| {
             let replica = evidence.replica(*at);
-            replica.up
+            replica.is_available()
                 && evidence.ballot(*at, id).is_some()
                 && replica.limit().is_none_or(|limit| limit.contains(id))
         };
@@ -82,7 +82,7 @@ pub(super) fn helpful_flights(evidence: Evidence<'_>, attempt: BallotAttempt) ->
     let matters = |flight: &&Flight| {
         let envelope = &flight.envelope;
         attempt.stage.contains(envelope.message.kind())
-            && evidence.replica(envelope.to).up
+            && evidence.replica(envelope.to).is_available()
             && evidence.has(envelope.to)
             && (envelope.to == proposer || envelope.id.sender == proposer)
     };

@@ -6,7 +6,7 @@ mod stall;
 mod wording;
 
 use crate::explain::attempt::Reachability;
-use crate::explain::evidence::{Evidence, sent};
+use crate::explain::evidence::Evidence;
 use crate::explain::story::wording::{finding, name, named};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, EntryId};
@@ -209,7 +209,7 @@ impl Story {
             }
             _ => {}
         }
-        let requests = sent(entry).filter(|request| is(request, MessageKind::PreAccept));
+        let requests = entry.sent().filter(|request| is(request, MessageKind::PreAccept));
         let new = requests.map(|request| request.to).collect::<ReplicaSet>().without(self.asked);
         if new.is_empty() {
             return;

@@ -5,6 +5,7 @@
 //!   View, its log ──────►├─► mermaid   a sequence diagram, for Mermaid
 //!                        ├─► html      a web page with every step
 //!                        ├─► space_time, history   figures for print
+//!                        ├─► trace     its lines, with their times
 //!                        │
 //!   View, its replicas ─►├─► graph ──► dot, svg   the dependency graph
 //!                        └─► csv       the counters
@@ -27,11 +28,13 @@ mod shiviz;
 pub mod space_time;
 mod svg;
 mod text;
+pub mod trace;
 
 use std::fmt;
 
 use strum::{Display, EnumCount, EnumString, IntoStaticStr, VariantArray};
 
+use epaxos_observe::network::query::Query;
 use epaxos_observe::view::View;
 
 pub use self::file_name::check_file_name;
@@ -57,6 +60,8 @@ pub enum Format {
     SpaceTime,
     /// The calls of the clients as a picture.
     History,
+    /// The lines of the trace, with their times.
+    Trace,
 }
 
 impl Format {
@@ -77,6 +82,7 @@ impl Format {
             Self::Svg | Self::SpaceTime | Self::History => "svg",
             Self::Html => "html",
             Self::Csv => "csv",
+            Self::Trace => "txt",
         }
     }
 
@@ -91,6 +97,7 @@ impl Format {
             Self::Html => "a web page to step through the run",
             Self::SpaceTime => "the space-time diagram, as a picture",
             Self::History => "the calls of the clients in a linear order, as a picture",
+            Self::Trace => "the lines of the trace that match its filter, with their times",
         }
     }
 }
@@ -127,6 +134,7 @@ pub fn export(format: Format, view: &View) -> String {
         }
         Format::SpaceTime => space_time::picture(view, &space_time::DiagramPart::last_steps(view)),
         Format::History => history::of_run(view),
+        Format::Trace => trace::text(view, &Query::default()),
     }
 }
 
@@ -144,7 +152,7 @@ mod tests {
         assert_eq!(
             unknown.to_string(),
             "unknown format \"png\"; the formats are shiviz, mermaid, dot, svg, csv, html, \
-             space-time, history"
+             space-time, history, trace"
         );
     }
 

@@ -219,7 +219,7 @@ fn intended_form(text: &str, is_before_start: bool) -> Option<String> {
     let (first, terms) =
         text.trim_start_matches("- ").split_once([' ', '\t', ':']).unwrap_or_default();
     if strsim::damerau_levenshtein(&first.to_lowercase(), "find") <= 1
-        && (Goal::parse(terms).is_ok_and(|goal| goal.words.is_empty())
+        && (Goal::parse(terms).is_ok_and(|goal| goal.texts().next().is_none())
             || is_before_start && terms.contains('='))
     {
         return Some("find TERMS".to_owned());

@@ -6,7 +6,7 @@ use crate::script::members;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
 use epaxos_analysis::explain::question::Question;
-use epaxos_analysis::explain::{explain, is_known, sentence, waits_for};
+use epaxos_analysis::explain::{check_instances, explain, sentence, waits_for};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::control::proposals::Proposal;
@@ -153,11 +153,8 @@ fn order(view: &View) -> Vec<String> {
 
 /// Formats a question and its answer.
 pub(crate) fn why(view: &View, question: &Question) -> ScriptResult {
-    if let Some(id) = question.instances().into_iter().find(|id| !is_known(view, *id)) {
-        return Err(format!("no replica knows {id}"));
-    }
-    let answer = explain(view, question);
-    Ok(vec![answer.question.clone(), answer.paragraph()])
+    check_instances(view, question)?;
+    Ok(explain(view, question).lines())
 }
 
 /// Lists the commands, or explains one.

@@ -26,8 +26,6 @@ pub struct Goal {
     phases: Vec<(InstanceId, InstanceGoal)>,
     /// Whether the run must violate a property.
     pub violation: bool,
-    /// The words to search for in the lines of the trace, because they mean nothing else.
-    pub words: Vec<String>,
     text: String,
 }
 
@@ -58,9 +56,9 @@ impl Goal {
             noop: false,
             phases: Vec::new(),
             violation: false,
-            words: Vec::new(),
             text: quoting::words(text).map(|word| word.written).collect::<Vec<_>>().join(" "),
         };
+        let mut terms = Vec::new();
         for read in quoting::words(text) {
             let word = &*read.text();
             if read.is_open {
@@ -72,13 +70,10 @@ impl Goal {
             } else if let Some(rest) = word.strip_prefix("phase(") {
                 goal.phases.push(instance_goal(rest).ok_or_else(|| invalid_phase(word))?);
             } else {
-                if !word.contains([':', '=', '>', '<']) {
-                    check_spelling(word)?;
-                    goal.words.push(word.to_owned());
-                }
-                goal.query = goal.query.and(Query::term(word)?);
+                terms.push(word.to_owned());
             }
         }
+        goal.query = Query::checked(terms)?;
         if goal.text.is_empty() {
             return Err("enter a goal, such as path=slow".to_owned());
         }
@@ -109,7 +104,7 @@ impl Goal {
         if !self.phases_are_met(view) {
             return None;
         }
-        if self.noop || !self.query.is_empty() {
+        if self.is_event() {
             let mut entries = view.log.iter().rev().take(ENTRIES_MAX);
             return entries.find(|entry| self.matches(entry, view)).map(|entry| entry.id);
         }
@@ -146,6 +141,16 @@ impl Goal {
                 || self.query.matches(&EventFields::of_entry(entry, view), text))
     }
 
+    /// Whether it is about a step, which can come again. An instance never returns to an earlier phase.
+    pub fn is_event(&self) -> bool {
+        self.noop || !self.query.is_empty()
+    }
+
+    /// Returns the words to search for in the lines of the trace, because they mean nothing else.
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        self.query.texts()
+    }
+
     /// Whether `violation` is the only condition.
     pub fn is_violation(&self) -> bool {
         self.violation && !self.noop && self.phases.is_empty() && self.query.is_empty()
@@ -170,8 +175,7 @@ impl Goal {
             word.contains(char::is_numeric)
                 || names.iter().any(|name| name.contains(word) || word.starts_with(name.as_str()))
         };
-        let mut wanted = self.words.iter().filter(|word| !word.starts_with('!'));
-        let word = wanted.find(|word| !is_name(&word.to_lowercase()))?;
+        let word = self.texts().find(|word| !is_name(word))?;
         Some(format!("\"{word}\" names no event; for a conflict, search for path=slow"))
     }
 
@@ -210,60 +214,12 @@ fn invalid_phase(word: &str) -> String {
     format!("{word:?} must have the form phase(R0.0)=PHASE; PHASE is noop, {}", names.join(", "))
 }
 
-/// Rejects a word that resembles a known one, because a search for it as text would find nothing.
-fn check_spelling(word: &str) -> Result<(), String> {
-    let lower = word.to_lowercase();
-    let forms = ["violation", "noop", "no-op"].map(str::to_owned);
-    // A part of a known word, or an extension of one, is likely text: "R1 crashes".
-    let (forms, words): (Vec<_>, Vec<_>) = (forms.into(), query::words());
-    if forms.contains(&lower) || words.iter().any(|known| known.contains(&lower)) {
-        return Ok(());
-    }
-    let other = words.into_iter().filter(|known| !lower.starts_with(known.as_str()));
-    let near = forms.into_iter().chain(other).map(|known| (distance(&lower, &known), known));
-    match near.min() {
-        Some((far, known)) if far <= MISSPELT_MAX && 2 * far < lower.chars().count() => {
-            Err(format!(
-                "\"{word}\" is not known. Did you mean {known}? (Other words are searched for as text.)"
-            ))
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Returns how many letters must be inserted, deleted or replaced to turn one word into the other.
-fn distance(one: &str, other: &str) -> usize {
-    let other: Vec<char> = other.chars().collect();
-    let mut row: Vec<usize> = (0..=other.len()).collect();
-    for (index, mine) in one.chars().enumerate() {
-        let mut diagonal = std::mem::replace(&mut row[0], index + 1);
-        for (place, theirs) in other.iter().enumerate() {
-            let changed = diagonal + usize::from(mine != *theirs);
-            diagonal = row[place + 1];
-            row[place + 1] = changed.min(diagonal + 1).min(row[place] + 1);
-        }
-    }
-    row[other.len()]
-}
-
-/// How many letters of a misspelt word may differ.
-const MISSPELT_MAX: usize = 2;
-
 /// How many entries [`Goal::already`] examines.
 const ENTRIES_MAX: usize = 100_000;
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_distance_counts_changed_letters() {
-        for (one, other, far) in
-            [("", "abc", 3), ("abc", "abc", 0), ("violations", "violation", 1), ("slwo", "slow", 2)]
-        {
-            assert_eq!((distance(one, other), distance(other, one)), (far, far), "{one} {other}");
-        }
-    }
 
     #[test]
     fn a_word_that_names_no_event_gets_advice() {
@@ -291,8 +247,11 @@ mod tests {
         }
         for word in ["color", "crashes", "commits", "R0.1", "wake", "x", "hot", "durable", "pre"] {
             let goal = Goal::parse(word).expect(word);
-            assert_eq!(goal.words, [word]);
+            assert_eq!(goal.texts().collect::<Vec<_>>(), [word.to_lowercase()]);
         }
-        assert!(Goal::parse("noop violation path=slow phase(R0.0)=noop").unwrap().words.is_empty());
+        assert_eq!(
+            Goal::parse("noop violation path=slow phase(R0.0)=noop").unwrap().texts().count(),
+            0
+        );
     }
 }

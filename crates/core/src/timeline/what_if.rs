@@ -16,6 +16,7 @@ use epaxos_observe::control::stepwise::Stepwise;
 use epaxos_observe::control::stepwise::deliver_with_faults;
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::event::Timer;
 use epaxos_protocol::terms::command::Operation;
 use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
@@ -27,6 +28,8 @@ use epaxos_protocol::terms::time::Time;
 pub enum StepChange {
     /// The message is lost.
     Drop,
+    /// The lost message arrives.
+    Deliver,
     /// The message arrives twice.
     Duplicate,
     /// The message arrives after all others.
@@ -53,6 +56,9 @@ pub struct WhatIf {
     next: u64,
     /// The message that arrives last.
     late: Option<MessageId>,
+    /// Whether the messages that only the branch has arrive in their usual time. Otherwise they wait for its timers or
+    /// its end, and a rescued message would save no time.
+    is_punctual: bool,
     /// When the branch stops running on its own, after the last step of the original.
     deadline: Option<Time>,
 }
@@ -85,7 +91,9 @@ impl RunTree {
         let branch = self.branch(of, at, &original.view().conditions, name)?;
         let changed = original.clone();
         let (next, late, deadline) = (at + 1, None, None);
-        let mut what_if = WhatIf { parent: of, branch, original, changed, next, late, deadline };
+        let is_punctual = *change == StepChange::Deliver;
+        let mut what_if =
+            WhatIf { parent: of, branch, original, changed, next, late, is_punctual, deadline };
         let done = what_if.change(self, at, change);
         self.remove_if_failed(branch, done).map(|()| what_if)
     }
@@ -144,6 +152,14 @@ impl WhatIf {
             StepChange::Drop => {
                 let id = delivered(at, &step)?;
                 self.changed.drop(id)?;
+            }
+            StepChange::Deliver => {
+                let (ReplayInput::Drop(id) | ReplayInput::Lose(id)) = step.input else {
+                    return Err(format!("#{at} loses no message"));
+                };
+                let replica = self.changed.flight(id)?.envelope.to;
+                let input = ReplayInput::Deliver(id);
+                self.changed.replay(&ReplayStep { replica, input, ..step })?;
             }
             StepChange::Delay => self.late = Some(delivered(at, &step)?),
             StepChange::Duplicate => {
@@ -208,6 +224,9 @@ impl WhatIf {
     fn replay_one(&mut self, run_tree: &mut RunTree) -> Result<(), String> {
         let (branch, at) = (self.branch, self.next);
         let step = self.step(run_tree, at)?;
+        if self.is_punctual {
+            self.deliver_due(run_tree, step.now)?;
+        }
         self.pass_time(run_tree, &step)?;
         if let Some(counterpart) = self.counterpart(&step) {
             // A step that has become impossible is left out.
@@ -222,6 +241,23 @@ impl WhatIf {
             self.changed.set_conditions(conditions)?;
         }
         Ok(())
+    }
+
+    /// Delivers the messages that only the branch has, and whose delay ends by this time.
+    fn deliver_due(&mut self, run_tree: &mut RunTree, now: Time) -> Result<(), String> {
+        loop {
+            let view = self.changed.view();
+            let arrival = |flight: &Flight| {
+                let sent = view.log.get(flight.entry)?.step.now;
+                let delay = view.conditions.delay_of(&flight.envelope).unwrap_or_default();
+                (flight.held != Some(HeldBy::Rule)).then_some((sent + delay, flight.envelope.id))
+            };
+            let first = self.own_messages().filter_map(arrival).min();
+            let Some((due, id)) = first.filter(|(due, _)| *due <= now) else { return Ok(()) };
+            self.changed.set_now(due.max(self.changed.now()))?;
+            deliver_with_faults(&mut self.changed, id)?;
+            run_tree.record_steps(self.branch, &self.changed.view().log);
+        }
     }
 
     /// Fires the timers of the branch that are due before a step and that the original does not
@@ -260,14 +296,17 @@ impl WhatIf {
 
     /// Returns the oldest deliverable message that the original did not send.
     fn own_message(&self) -> Option<MessageId> {
+        let own = self.own_messages().find(|flight| flight.held == Some(HeldBy::Pause));
+        own.map(|flight| flight.envelope.id)
+    }
+
+    /// Returns the held messages that the original did not send, the oldest first.
+    fn own_messages(&self) -> impl Iterator<Item = &Flight> {
         let there: BTreeSet<_> =
             self.original.in_flight().iter().map(|it| identity(&it.envelope)).collect();
-        let free = |why| why == Some(HeldBy::Pause);
-        let mut held = self.changed.in_flight().held().filter(|flight| free(flight.held));
-        let own = held.find(|flight| {
+        self.changed.in_flight().held().filter(move |flight| {
             self.late != Some(flight.envelope.id) && !there.contains(&identity(&flight.envelope))
-        });
-        own.map(|flight| flight.envelope.id)
+        })
     }
 
     /// Returns the step of the branch that corresponds to a step of the original.

@@ -14,4 +14,5 @@ mod sweeps;
 mod timeline;
 mod transactions;
 mod truncation;
+mod waits;
 mod why;

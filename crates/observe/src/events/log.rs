@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::causality::{Moment, VectorClock};
 use crate::events::cluster_event::{Effect, Step, StepInput};
@@ -25,6 +26,8 @@ pub struct Entry {
     pub cause: Option<EntryId>,
     /// Its position in the happened-before order.
     pub moment: Moment,
+    /// Its time on the clock of the user, which all replicas share, and which stops in a pause.
+    pub time: Duration,
     /// The step.
     pub step: Arc<Step>,
     /// Whether the events of the step are inferred from messages, and not reported by the replica.
@@ -75,9 +78,16 @@ impl Log {
         Self { inferred, ..self }
     }
 
-    /// Appends a step.
+    /// Appends a step, with the time of its replica.
     pub fn append(&mut self, step: impl Into<Arc<Step>>) -> Arc<Entry> {
-        let (id, step) = (self.total, step.into());
+        let step = step.into();
+        let time = Duration::from_micros(step.now.0);
+        self.append_at(step, time)
+    }
+
+    /// Appends a step that took place at a time of the user.
+    pub(crate) fn append_at(&mut self, step: Arc<Step>, time: Duration) -> Arc<Entry> {
+        let id = self.total;
         let sender = self.sender(&step.input);
         self.total += 1;
         let moment = self.moment(&step, sender.map(|(_, clock)| clock));
@@ -88,7 +98,7 @@ impl Log {
         }
         let cause = sender.map(|(entry, _)| entry);
         let (parent, inferred) = (id.checked_sub(1), self.inferred);
-        let entry = Arc::new(Entry { id, parent, cause, moment, step, inferred });
+        let entry = Arc::new(Entry { id, parent, cause, moment, time, step, inferred });
         self.effects += entry.step.effects.len();
         let size = entry.bytes();
         self.bytes += size;
@@ -211,6 +221,14 @@ impl Entry {
     /// Returns the events of the step, in order.
     pub fn events(&self) -> impl Iterator<Item = &Event> {
         self.step.effects.iter().filter_map(Effect::event)
+    }
+
+    /// Returns the messages that the step has sent.
+    pub fn sent(&self) -> impl Iterator<Item = &Envelope> {
+        self.step.effects.iter().filter_map(|effect| match effect {
+            Effect::Send(envelope) => Some(envelope),
+            Effect::Reply(_) | Effect::Event(_) => None,
+        })
     }
 
     /// Returns the events that belong to a change of the members.

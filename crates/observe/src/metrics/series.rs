@@ -3,6 +3,7 @@
 
 mod clients;
 mod marks;
+mod request;
 mod tally;
 mod user_clock;
 
@@ -12,17 +13,19 @@ use std::time::Duration;
 
 use crate::events::cluster_event::{Effect, Step, StepInput};
 use crate::events::log::{Entry, EntryId};
-use crate::metrics::series::clients::{Call, Clients};
+use crate::metrics::series::clients::Clients;
 use crate::metrics::series::tally::three_digits;
 use crate::metrics::series::user_clock::UserClock;
 use crate::network::load::LoadSettings;
 use crate::network::slow_motion::SlowMotion;
 use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
+use epaxos_protocol::terms::command::RequestId;
 use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::time::Time;
 
 pub use crate::metrics::series::clients::LONG_WAIT;
 pub use crate::metrics::series::marks::Mark;
+pub use crate::metrics::series::request::{Request, RequestEnd, RequestKey};
 pub use crate::metrics::series::tally::{Stage, Tally};
 
 /// The values of the steps so far.
@@ -195,12 +198,30 @@ impl Series {
         self.clients.stalls.iter().cloned().chain(open)
     }
 
-    /// Returns the call that has waited longest.
-    pub fn oldest_call(&self) -> Option<&Call> {
-        if self.is_skipping {
-            return None;
-        }
-        self.clients.by_age.first().map(|(_, call)| call)
+    /// Returns the requests whose clients wait, the oldest first. Skipped steps may have answered them all.
+    pub fn open_requests(&self) -> impl DoubleEndedIterator<Item = &Request> {
+        let calls = self.clients.by_age.iter().filter(|_| !self.is_skipping);
+        calls.filter_map(|(_, call)| self.clients.get(call))
+    }
+
+    /// Returns a request whose client waits at a replica.
+    pub fn open_request(&self, at: ReplicaId, id: &RequestId) -> Option<&Request> {
+        self.clients.get(&(at, id.clone()))
+    }
+
+    /// Returns the slowest of all requests that have ended, the slowest first.
+    pub fn slowest_requests(&self) -> impl Iterator<Item = &Request> {
+        self.clients.ended.slowest()
+    }
+
+    /// Returns the last requests that have ended, the latest first.
+    pub fn latest_requests(&self) -> impl Iterator<Item = &Request> {
+        self.clients.ended.latest()
+    }
+
+    /// Returns how many requests the monitor has seen, including those that it has forgotten.
+    pub fn request_count(&self) -> u64 {
+        self.clients.ended.count + self.clients.by_age.len() as u64
     }
 }
 
@@ -239,7 +260,7 @@ impl Series {
         let marks = vec![Mark::of_reachability(id, is_reachable)];
         let lost = (!is_reachable).then_some(id);
         self.changes.push(Change { marks, lost, ..self.present_change() });
-        self.clients.lose(id, &self.clock);
+        self.clients.fail(id, self.steps.saturating_sub(1), &self.clock);
     }
 
     /// Says that the next step takes place at the present, whatever its time. It is the first one of
@@ -272,8 +293,8 @@ impl Series {
         }
     }
 
-    /// Passes the time up to a step, with the changes on the way.
-    fn advance(&mut self, step: &Step) {
+    /// Passes the time up to a step, with the changes on the way. Returns the time of the step.
+    pub(crate) fn advance(&mut self, step: &Step) -> Duration {
         let has_new_clock = self.changes.last().is_some_and(|last| last.has_new_clock);
         self.is_attached |= has_new_clock;
         let next = if has_new_clock { None } else { self.clock.time_of(step) };
@@ -292,10 +313,11 @@ impl Series {
             change.marks.into_iter().for_each(|mark| self.mark(mark));
             // A replay has only the change, and not its event.
             if let Some(lost) = change.lost {
-                self.clients.lose(lost, &self.clock);
+                self.clients.fail(lost, self.steps.saturating_sub(1), &self.clock);
             }
         }
         self.clock.follow(step, next);
+        self.clock.elapsed()
     }
 
     fn mark(&mut self, mark: Mark) {
@@ -308,10 +330,10 @@ impl Series {
 
 /// The steps of the run.
 impl Series {
-    /// Adds a step. `paused_at` is the latest time at which the clock of its replica stood still.
+    /// Adds the step to which the series has advanced. `paused_at` is the latest time at which the clock of its
+    /// replica stood still.
     pub(crate) fn add(&mut self, entry: &Entry, paused_at: Option<Time>) {
         let step = &entry.step;
-        self.advance(step);
         if paused_at == Some(step.now) && !matches!(step.input, StepInput::Lose(_)) {
             self.paused_at = Some(self.clock.now());
         }
@@ -335,11 +357,9 @@ impl Series {
         let mut messages = 0;
         for effect in &step.effects {
             match effect {
-                Effect::Event(event) => self.add_event(event, step),
+                Effect::Event(event) => self.add_event(event, entry),
                 Effect::Reply(reply) => {
-                    let measured = self.clients.answer(step, reply, &self.clock);
-                    // The times of another implementation are unknown.
-                    let measured = if entry.inferred { None } else { measured };
+                    let measured = self.clients.answer(entry, reply, &self.clock);
                     self.reach(Stage::Answer, step.replica, 1, measured);
                 }
                 Effect::Send(envelope) => match self.open.get_mut(&envelope.message.instance()) {
@@ -354,12 +374,13 @@ impl Series {
         self.steps = entry.id + 1;
     }
 
-    fn add_input(&mut self, Entry { step, inferred, .. }: &Entry) {
+    fn add_input(&mut self, entry: &Entry) {
+        let Entry { step, inferred, .. } = entry;
         match &step.input {
             // A proposal without effects was refused. Another implementation refuses without a step.
             StepInput::Propose(commands) if !step.effects.is_empty() && !inferred => {
                 for command in commands {
-                    self.clients.arrive(step, command.request.clone(), step.now, &self.clock);
+                    self.clients.arrive(entry, command.clone(), step.now, &self.clock);
                 }
             }
             StepInput::Show(shown) => {
@@ -367,7 +388,7 @@ impl Series {
                 let open = std::mem::take(&mut self.open);
                 let messages: u64 = open.values().map(|open| open.messages).sum();
                 self.count(|tally| tally.messages += messages);
-                self.clients.show(step, shown, &self.clock);
+                self.clients.show(entry, shown, &self.clock);
             }
             StepInput::Crash | StepInput::Panic(_) | StepInput::Wipe(_) | StepInput::Load(_) => {
                 self.fail_clients(step.replica);
@@ -377,7 +398,7 @@ impl Series {
     }
 
     fn fail_clients(&mut self, at: ReplicaId) {
-        let failures = self.clients.lose(at, &self.clock);
+        let failures = self.clients.fail(at, self.steps, &self.clock);
         self.count(|tally| tally.failures += failures);
     }
 
@@ -404,9 +425,16 @@ impl Series {
         self.reach(Stage::Commit(Some(path)), leader, commands, measured);
     }
 
-    fn add_event(&mut self, event: &Event, step: &Step) {
+    fn add_event(&mut self, event: &Event, entry: &Entry) {
+        let step = &entry.step;
         match event {
+            Event::Status(change) if change.instance.replica == step.replica => {
+                if let Some(path) = change.path() {
+                    self.clients.commit(entry, path, change.payload.commands());
+                }
+            }
             Event::Proposed { instance, commands, .. } => {
+                self.clients.propose(entry, *instance, commands);
                 self.led[step.replica.index()] += commands.len() as u64;
                 self.open.insert(
                     *instance,

@@ -31,6 +31,11 @@ impl Filter {
             && self.instance.is_none_or(|instance| instance == message.instance())
     }
 
+    /// Returns the replicas that it names, also as the leader of its instance.
+    pub fn replicas(&self) -> impl Iterator<Item = ReplicaId> + use<> {
+        self.from.into_iter().chain(self.to).chain(self.instance.map(|id| id.replica))
+    }
+
     /// Whether every message matches.
     pub fn is_any(&self) -> bool {
         *self == Self::default()

@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::causality::EntryId;
 use crate::network::fields::EventFields;
+use crate::network::phrases;
 use crate::text::former_names::Named;
 use crate::text::quoting;
-use crate::text::quoting::Word;
 use crate::text::schema;
 use epaxos_protocol::terms::command::shown::quoted;
 use epaxos_protocol::terms::command::text;
@@ -88,33 +88,45 @@ impl fmt::Display for Relation {
 impl Query {
     /// Parses any text. A word that is not a valid term matches as text.
     pub fn parse(query: &str) -> Self {
-        let term = |word: Word| {
-            let unquoted = word.text();
-            let (negated, test) = split_negation(&unquoted)?;
+        let term = |word: String| {
+            let (negated, test) = split_negation(&word)?;
             Some(QueryTerm { negated, test: Test::from(test.to_owned()) })
         };
-        Self { terms: quoting::words(query).filter_map(term).collect() }
+        Self { terms: terms_of(query).into_iter().filter_map(term).collect() }
     }
 
     /// Explains why the first invalid term, such as `path=medium`, matches only as text. Ignores terms
     /// that still lack a value.
     pub fn advice(text: &str) -> Option<String> {
-        let is_finished = |word: &Word| !word.text().ends_with([':', '=', '>', '<']);
-        let mut finished = quoting::words(text).filter(is_finished);
-        finished.find_map(|word| Test::parse(split_negation(&word.text())?.1).err())
+        let terms = terms_of(text);
+        let mut finished = terms.iter().filter(|term| !term.ends_with([':', '=', '>', '<']));
+        finished.find_map(|term| Test::parse(split_negation(term)?.1).err())
     }
 
-    /// Parses one term, and rejects invalid ones: a breakpoint must not silently match as text.
-    pub fn term(word: &str) -> Result<Self, String> {
-        let (negated, word) = split_negation(word).ok_or("enter something to search for")?;
-        Ok(Self { terms: vec![QueryTerm { negated, test: Test::parse(word)? }] })
+    /// Parses the words of a breakpoint or a goal. Refuses what would never match, or silently match as text.
+    pub fn checked(words: impl IntoIterator<Item = String>) -> Result<Self, String> {
+        let mut query = Self::default();
+        let terms = phrases::terms(words);
+        for word in &terms {
+            let (negated, word) = split_negation(word).ok_or("enter something to search for")?;
+            let term = QueryTerm { negated, test: Test::parse(word)? };
+            if let Test::Word(text) = &term.test {
+                check_text(text, terms.len())?;
+            }
+            if let Some(other) = query.terms.iter().find(|other| other.excludes(&term)) {
+                return Err(format!("no step has both {other} and {term}; {ALL_MUST_MATCH}"));
+            }
+            query.terms.push(term);
+        }
+        Ok(query)
     }
 
-    /// Returns the query that matches what both match.
-    #[must_use]
-    pub fn and(mut self, other: Self) -> Self {
-        self.terms.extend(other.terms);
-        self
+    /// Returns the words that match as text, because they have no other meaning.
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        self.terms.iter().filter(|term| !term.negated).filter_map(|term| match &term.test {
+            Test::Word(word) => Some(word.as_str()),
+            _ => None,
+        })
     }
 
     /// Whether the query has no terms, so that it matches everything.
@@ -154,6 +166,60 @@ impl Query {
         self.terms.iter().all(|term| term.negated != term.test.holds(fields, &text))
     }
 }
+
+impl QueryTerm {
+    /// Whether no step can match both terms.
+    fn excludes(&self, other: &Self) -> bool {
+        if self.negated || other.negated {
+            return self.negated != other.negated && self.test == other.test;
+        }
+        // A step has at most one message.
+        match (&self.test, &other.test) {
+            (Test::Kind(one), Test::Kind(other)) => {
+                !one.matches.iter().any(|kind| other.matches.contains(kind))
+            }
+            (Test::From(one), Test::From(other)) | (Test::To(one), Test::To(other)) => one != other,
+            (Test::From(one), Test::To(other)) | (Test::To(one), Test::From(other)) => one == other,
+            _ => false,
+        }
+    }
+}
+
+fn terms_of(text: &str) -> Vec<String> {
+    phrases::terms(quoting::words(text).map(|word| word.text().into_owned()))
+}
+
+/// Refuses a word that was not meant as text, in a query of `count` terms.
+fn check_text(word: &str, count: usize) -> Result<(), String> {
+    if count > 1 && ["or", "|", "||"].contains(&word) {
+        return Err(format!("\"{word}\" is not understood; {ALL_MUST_MATCH}"));
+    }
+    if word.starts_with(['<', '>']) {
+        return Err(format!("{} compares nothing; > and < compare component or seq", quoted(word)));
+    }
+    let known = words();
+    // A part of a known word, or an extension of one, is likely text: "R1 crashes".
+    if known.iter().any(|known| known.contains(word)) {
+        return Ok(());
+    }
+    let others = known.iter().map(String::as_str).filter(|known| !word.starts_with(known));
+    let near =
+        GOAL_WORDS.into_iter().chain(others).map(|known| (strsim::levenshtein(word, known), known));
+    match near.min() {
+        Some((far @ 1..=MISSPELT_MAX, known)) if 2 * far < word.chars().count() => Err(format!(
+            "\"{word}\" is not known. Did you mean {known}? (Other words are searched for as text.)"
+        )),
+        _ => Ok(()),
+    }
+}
+
+const ALL_MUST_MATCH: &str = "all terms must match, so set a breakpoint for each alternative";
+
+/// The words that only a goal understands.
+const GOAL_WORDS: [&str; 3] = ["violation", "noop", "no-op"];
+
+/// How many letters of a misspelt word may differ.
+const MISSPELT_MAX: usize = 2;
 
 /// Splits off a leading exclamation mark. None if nothing follows.
 fn split_negation(word: &str) -> Option<(bool, &str)> {
@@ -210,7 +276,11 @@ impl Test {
                 number("a number of instances").map(|size| Self::Component(relation, size))
             }
             "seq" => number("a sequence number").map(|seq| Self::Sequence(relation, seq)),
-            _ => Err(format!("{} is not a search term; the terms are {TERMS}", quoted(name))),
+            _ => Err(format!(
+                "{} is not a search term; the terms are {}",
+                quoted(name),
+                phrases::NAMES.join(", ")
+            )),
         }
     }
 
@@ -323,13 +393,13 @@ pub fn words() -> Vec<String> {
     all.map(str::to_lowercase).collect()
 }
 
-/// The names of all terms.
-const TERMS: &str =
-    "kind, from, to, event, path, phase, key, replica, leader, instance, since, component, seq";
-
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn term_of(word: &str) -> Result<Query, String> {
+        Query::checked([word.to_owned()])
+    }
     use proptest::prelude::*;
 
     #[test]
@@ -349,9 +419,9 @@ mod tests {
             "seq<3",
             "word",
         ] {
-            assert_eq!(Query::term(term).map(|query| query.to_string()), Ok(term.to_owned()));
+            assert_eq!(term_of(term).map(|query| query.to_string()), Ok(term.to_owned()));
         }
-        assert_eq!(Query::term("Kind:Acc"), Query::term("kind=acc"));
+        assert_eq!(term_of("Kind:Acc"), term_of("kind=acc"));
         assert_eq!(Query::parse("key:x !leader:R0").to_string(), "key=x !leader=R0");
     }
 
@@ -365,7 +435,7 @@ mod tests {
             ("component>x", "\"x\" is not a number of instances"),
             ("!", "enter something to search for"),
         ] {
-            let refused = Query::term(term).expect_err(term);
+            let refused = term_of(term).expect_err(term);
             assert!(refused.starts_with(sentence), "{refused}");
         }
         assert_eq!(Query::parse("path=medium"), Query::parse("PATH=MEDIUM"));

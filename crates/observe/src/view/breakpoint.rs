@@ -8,9 +8,8 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::causality::Moment;
 use crate::events::cluster_event::Step;
-use crate::events::log::{Entry, EntryId};
+use crate::events::log::{EntryId, Log};
 use crate::events::trace::TraceLine;
 use crate::network::fields::EventFields;
 use crate::network::query::Query;
@@ -42,12 +41,7 @@ pub fn is_met(breakpoints: &[Query], step: &Arc<Step>, host: &Restartable<Store>
     let instances = &host.durable().instances;
     let payload = |id| instances.get(id).and_then(|known| known.payload.as_ref());
     let (fields, is_complete) = EventFields::of_step(step, payload);
-    let text = || {
-        let (moment, step) = (Moment::default(), step.clone());
-        let entry =
-            Arc::new(Entry { id: 0, parent: None, cause: None, moment, step, inferred: false });
-        TraceLine::texts(&entry)
-    };
+    let text = || TraceLine::texts(&Log::new(1).append(step.clone()));
     let mut decidable = breakpoints.iter().filter(|at| is_complete || !at.has_key_term());
     decidable.any(|at| at.matches(&fields, text))
 }

@@ -4,6 +4,7 @@
 use crate::events::cluster_event::Effect;
 use crate::events::log::Entry;
 use crate::events::trace::{TraceLine, TracePart};
+use crate::metrics::series::Request;
 use crate::network::fields::EventFields;
 use crate::view::View;
 use crate::view::in_flight::Flight;
@@ -37,6 +38,18 @@ impl<'a> EventFields<'a> {
         fields.add_message(&flight.envelope, flight.envelope.to);
         fields.add_payloads(|id| view.payload(id));
         fields
+    }
+
+    /// Returns the fields of a client's request.
+    pub fn of_request(request: &'a Request) -> Self {
+        Self {
+            instances: request.instance.iter().map(|(id, _)| *id).collect(),
+            paths: request.commit.iter().map(|(_, path)| *path).collect(),
+            replicas: vec![request.at],
+            entry: Some(request.first_step),
+            commands: vec![&request.command],
+            ..Self::default()
+        }
     }
 
     /// Returns the fields of an instance at all replicas that know it.

@@ -45,6 +45,8 @@ pub struct ReplicaView {
     pub history: Rows<Vec<EntryId>>,
     /// For each row, the executed instances that the replica has truncated.
     pub truncated: Dependencies,
+    /// For each row, the prefix in which it has all decisions. `None` if its steps are inferred.
+    pub(crate) committed: Option<Dependencies>,
     /// Whether the store survives a crash: see
     /// [`Durable::keeps_store`](epaxos_protocol::state::durable::Durable).
     pub(crate) keeps_store: bool,
@@ -113,6 +115,8 @@ pub struct InstanceView {
     pub path: Option<Path>,
     /// The entry that last changed its phase.
     pub since: EntryId,
+    /// The first entry that showed it as committed.
+    pub committed_in: Option<EntryId>,
     /// The cause of the last change of phase before the execution. None if it was skipped.
     pub cause: Option<Cause>,
     /// When the replica first learned of it.
@@ -140,6 +144,7 @@ impl ReplicaView {
             open: BTreeSet::new(),
             history: Rows::new(replicas),
             truncated: Dependencies::NONE,
+            committed: Some(Dependencies::NONE),
             keeps_store: false,
             reports_keep_store: !options.rules.is_first_release,
             is_loaded: false,
@@ -308,6 +313,7 @@ impl ReplicaView {
         self.reserved.clear();
         (self.truncated, self.lagging, self.fetching) = (base, None, None);
         self.executed_truncated = self.instances_truncated();
+        self.committed = self.committed.map(|_| base);
     }
 
     /// Applies the commands that the replica has executed to the store.
@@ -348,6 +354,7 @@ impl ReplicaView {
             attributes: change.after,
             path: change.path(),
             since: entry.id,
+            committed_in: change.to.is_committed().then_some(entry.id),
             cause: Some(change.cause.clone()),
             known,
             // An inferred step has the time at which the monitor relayed its messages.
@@ -360,6 +367,20 @@ impl ReplicaView {
             blocked_on: None,
         };
         self.instances.insert(change.instance, Box::new(view));
+        self.committed.take_if(|_| entry.inferred);
+        self.extend_committed(change.instance.replica);
+    }
+
+    /// Extends the committed prefix of a row over the decisions that follow it.
+    fn extend_committed(&mut self, row: ReplicaId) {
+        let Some(committed) = &mut self.committed else { return };
+        committed.merge(&self.truncated);
+        for id in (committed.prefix(row)..).map(|slot| InstanceId::new(row, slot)) {
+            if !self.instances.get(id).is_some_and(|known| known.phase.is_committed()) {
+                break;
+            }
+            committed.add(id);
+        }
     }
 
     /// Removes all instances that the replica has truncated.
@@ -465,6 +486,8 @@ impl ReplicaView {
             }
             self.instances.insert(id, Box::new(view));
         }
+        self.committed = self.committed.map(|_| Dependencies::NONE);
+        ReplicaId::all(self.history.rows()).for_each(|row| self.extend_committed(row));
         // The new log does not contain the execution order.
         self.executed.clear();
     }
@@ -538,20 +561,6 @@ impl ReplicaView {
         view.blocked_on = None;
     }
 
-    /// Returns the uncommitted instance that a committed one waits for. The last reported one may
-    /// have been committed since, and wait itself.
-    pub fn waits_for(&self, id: InstanceId) -> Option<InstanceId> {
-        let mut waiting = self.instances.get(id)?;
-        for _ in 0..=self.instances.len() {
-            let on = waiting.blocked_on?;
-            match self.instances.get(on) {
-                Some(next) if next.phase.is_committed() => waiting = next,
-                _ => return Some(on),
-            }
-        }
-        None
-    }
-
     /// Returns the time since `time`, if the clock has measured it.
     fn measured_since(&self, time: Time) -> Option<Duration> {
         measured(Some(self.now.since(time)), self.now, self.paused_at)
@@ -582,6 +591,7 @@ impl InstanceView {
             attributes: instance.attributes,
             path: instance.path,
             since: entry,
+            committed_in: instance.phase.is_committed().then_some(entry),
             cause: None,
             known: now,
             committed_after: None,

@@ -10,6 +10,7 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::cells::glyphs;
 use epaxos_observe::control::load::LoadGenerator;
+pub(crate) use epaxos_observe::text::time::micros;
 use epaxos_protocol::terms::command::Operation;
 use epaxos_protocol::terms::command::shown;
 use epaxos_protocol::terms::id::InstanceId;
@@ -129,15 +130,6 @@ pub(crate) fn attributes(message: &Message) -> String {
 /// Returns the instance of a message or a timer. Empty if it belongs to a change of the members.
 pub(crate) fn instance(id: InstanceId) -> String {
     id.real().map(|id| id.to_string()).unwrap_or_default()
-}
-
-/// Formats a number of microseconds with a unit that keeps it short.
-pub(crate) fn micros(micros: u64) -> String {
-    match micros {
-        0..1_000 => format!("{micros}µs"),
-        1_000..1_000_000 => format!("{}.{}ms", micros / 1_000, micros / 100 % 10),
-        _ => format!("{}.{}s", micros / 1_000_000, micros / 100_000 % 10),
-    }
 }
 
 /// Formats the rest of a countdown. It rounds up, so that it ends with the event.

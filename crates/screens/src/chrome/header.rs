@@ -323,10 +323,17 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
     }
     let quorums = view.quorums();
     let (failures, fast, slow) = (quorums.failures(), quorums.fast(), quorums.slow());
-    let short = format!("{failures} may fail");
+    let is_available = |id: &ReplicaId| view.replica(*id).is_available();
+    let voters = reach::voters(view).iter().filter(is_available).count();
+    let short = match voters.saturating_sub(slow) {
+        _ if voters == quorums.replicas() => format!("{failures} may fail"),
+        0 => "no more may fail".to_owned(),
+        spare => format!("{spare} more may fail"),
+    };
     let middle = format!("{short}, fast quorum {fast}");
     let long = format!("{middle}, slow quorum {slow}");
-    if cx.showing().quiz() == Quiz::Over {
+    let has_majority = voters >= slow && !reach::with_majority(view).is_empty();
+    if cx.showing().quiz() == Quiz::Over && has_majority {
         facts.push(detail(short).or(middle).or(long));
     }
     facts

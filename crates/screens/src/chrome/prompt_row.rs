@@ -12,6 +12,7 @@ use crate::cells::text;
 use crate::chrome::actions::{next_steps, of_selection};
 use crate::chrome::hints;
 use crate::command::action::ScreenAction;
+use crate::command::ids::Screen;
 use crate::command::offer::Offer;
 use crate::model::context::failed_test::shows_only_messages;
 use crate::screens::layout::has_key_bar;
@@ -50,7 +51,7 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, app: &App) {
             Line::styled(text::cut(&sentence, rest.width.into()), theme.dim()),
             rest,
         );
-        let example = app.pointer.echoed.is_none().then(|| Offer::line(&guide::hint(cx).1));
+        let example = app.pointer.echoed.is_none().then(|| Offer::line(&hint(app).1));
         offers::mark(frame, rest, example, cx);
     }
 }
@@ -134,11 +135,22 @@ pub(crate) fn suggestion(app: &App) -> String {
         _ if cx.timeline.change_starts_branch() => "a command here starts a simulated branch",
         _ if !cx.showing().is_live() => "commands go to this simulated branch",
         _ => {
-            let (advice, line) = guide::hint(cx);
+            let (advice, line) = hint(app);
             return format!("{advice} {line}");
         }
     };
     sentence.to_owned()
+}
+
+/// Returns the start of a sentence, and the line that it suggests.
+fn hint(app: &App) -> (&'static str, String) {
+    let cx = &app.monitor.context;
+    let has_other_clients = cx.view().load.is_some() || cx.is_elsewhere();
+    let has_requests = cx.view().series.request_count() > 0;
+    if app.screens.shown == Screen::Metrics && has_other_clients && has_requests {
+        return ("for the slowest requests, type", "clients".to_owned());
+    }
+    guide::hint(cx)
 }
 
 fn render_line(frame: &mut Frame, area: Rect, app: &App, label: &str, prompt: &Prompt) {

@@ -187,7 +187,15 @@ impl Action {
             // These views have a form without pictures.
             Self::Screen(
                 Show(Screen::Overview | Screen::Graph | Screen::Metrics)
-                | Enlarge(PaneId::Logs | PaneId::Graph | PaneId::Trace | PaneId::Counters),
+                | Enlarge(
+                    PaneId::Logs
+                    | PaneId::Graph
+                    | PaneId::Trace
+                    | PaneId::Counters
+                    | PaneId::Clients,
+                )
+                | ScreenAction::Filter(_)
+                | ScreenAction::OpenFilter,
             )
             | Self::Player(PlayerAction::PauseOrRun | PlayerAction::Step) => Needs::Nothing,
             Self::Screen(

@@ -79,7 +79,7 @@ macro_rules! with_panes {
             Sites sites::SitesPane ["sites"] "Show the latencies at distant sites";
             TimeScale time_scale::TimeScalePane ["to scale"] "Show the selected instance on a time axis";
             Store store::StorePane;
-            Clients clients::ClientsPane ["clients"] "Show the clients with their requests";
+            Clients clients::ClientsPane ["clients"] "List the slowest or the newest requests, with their causes";
             Debug log::LogPane;
             Faults faults::FaultsPane;
             Checks checks::ChecksPane;

@@ -65,6 +65,7 @@ static NAMES: &[(&str, Action)] = &[
     ("fold", Action::Pane(PaneKey::Fold)),
     ("hide-lane", Action::Pane(PaneKey::HideLane)),
     ("show-lanes", Action::Pane(PaneKey::ShowLanes)),
+    ("sort", Action::Pane(PaneKey::Sort)),
     ("matrix", Action::Pane(PaneKey::Matrix)),
     ("waiting", Action::Pane(PaneKey::Waiting)),
     ("walk", Action::Pane(PaneKey::Walk)),

@@ -9,7 +9,7 @@ use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::typed::is_step_number;
 use epaxos_observe::text::quoting;
 use epaxos_observe::text::quoting::Word;
-use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
 
 /// A parsed line.
 #[derive(Clone)]
@@ -33,6 +33,7 @@ impl Line {
             }
             // The grammar repairs some spellings, so it gets the line as it is.
             Some(_) => Self::of_script(text),
+            None if is_name(&words) => Self::of_script(&format!("why {words}")),
             None => Self::of_script(text)
                 .map_err(|error| suggestion::for_unknown(&words).unwrap_or(error)),
         }
@@ -97,6 +98,11 @@ impl Line {
         let needs_screen = matches!(self.action, Action::Screen(_) | Action::Pane(_));
         (is_alone && needs_screen).then(|| Self::read(self.row, "").err())?
     }
+}
+
+/// Whether a line is only the name of an instance or a message.
+fn is_name(line: &str) -> bool {
+    line.parse::<InstanceId>().is_ok() || line.parse::<MessageId>().is_ok()
 }
 
 /// Returns the words of a line up to its comment. A step such as `#12` directly after the command begins none.

@@ -76,6 +76,7 @@ pub enum PaneKey {
     DelayMore,
     DuplicateMore,
     HealLink,
+    Sort,
     Matrix,
     Waiting,
     Walk,

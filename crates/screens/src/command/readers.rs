@@ -75,6 +75,7 @@ pub(crate) fn what_if(line: &mut Arguments) -> Read {
     };
     let change = match words {
         ["drop"] => StepChange::Drop,
+        ["deliver"] => StepChange::Deliver,
         ["duplicate" | "dup"] => StepChange::Duplicate,
         ["delay"] => StepChange::Delay,
         ["swap"] => StepChange::Swap,
@@ -92,7 +93,7 @@ pub(crate) fn what_if(line: &mut Arguments) -> Read {
         }
         _ => {
             return Err(ArgumentError::Missing(
-                "one of drop, duplicate, delay, swap, crash, change and add",
+                "one of drop, deliver, duplicate, delay, swap, crash, change and add",
             ));
         }
     };

@@ -263,7 +263,7 @@ pub(crate) fn goal(line: &BegunLine) -> Vec<String> {
 }
 
 pub(crate) fn what_if(_line: &BegunLine) -> Vec<String> {
-    words(["drop", "duplicate", "delay", "swap", "crash", "change", "add"])
+    words(["drop", "deliver", "duplicate", "delay", "swap", "crash", "change", "add"])
 }
 
 pub(crate) fn filter(line: &BegunLine) -> Vec<String> {

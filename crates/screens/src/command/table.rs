@@ -201,7 +201,7 @@ const PAST: &[Row] = &[
         }),
     command(
         "what-if",
-        "[#N] drop|duplicate|delay|swap|crash [R]|change OP|add OP [@R] [as NAME]",
+        "[#N] drop|deliver|duplicate|delay|swap|crash [R]|change OP|add OP [@R] [as NAME]",
         "Change one step in a new branch, repeat the later steps, and run to the end",
     )
     .means(|| ScreenAction::DraftWhatIf.into())

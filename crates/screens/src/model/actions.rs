@@ -2,10 +2,12 @@
 
 pub(crate) mod branch_execution;
 pub(crate) mod branches;
+mod breakpoints;
 pub(crate) mod challenge;
 pub(crate) mod checking;
 pub(crate) mod clocks;
 pub(crate) mod comparing;
+mod confirming;
 pub(crate) mod consent;
 pub(crate) mod demo;
 pub(crate) mod following;

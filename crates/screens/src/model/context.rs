@@ -81,6 +81,7 @@ use epaxos_core::timeline::tree::BranchId;
 use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::network::conditions::HeldBy;
+use epaxos_observe::network::query::Query;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::ReplicaId;
 
@@ -100,6 +101,8 @@ pub struct Context {
     pub selection: Selection,
     /// The selected question about the selection.
     pub questions: QuestionSelection,
+    /// The filter of the trace. Without a screen, it is that of all lists.
+    pub(crate) trace_filter: Query,
     /// The user's settings.
     pub settings: MonitorSettings,
     /// Messages to the user, and actions outside the panes.
@@ -131,6 +134,7 @@ impl Context {
             timeline: Timeline::new(config),
             selection: Selection::default(),
             questions: QuestionSelection::default(),
+            trace_filter: Query::default(),
             settings,
             feedback: Feedback::default(),
             jobs: Jobs::default(),

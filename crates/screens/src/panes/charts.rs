@@ -14,8 +14,9 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 
 use crate::cells::area::{SizeClass, split, take_top};
-use crate::command::action::ScreenAction;
-use crate::command::offer::Offer;
+use crate::command::action::{Action, ScreenAction};
+use crate::command::ids::PaneId;
+use crate::command::offer::{Offer, OfferAction};
 use crate::model::context::{Context, Ticked};
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
@@ -62,7 +63,19 @@ impl Pane for ChartsPane {
         commands::render(frame, commands, &axis, cx);
         divide(frame, middle, place, cx);
         let headings = latency::render(frame, latency, &axis, &figures, cx);
-        caption(frame, middle, headings);
+        let rest = caption(frame, middle, headings);
+        if cx.view().series.request_count() > 0 {
+            let hints = ["clients lists the slowest", "clients"];
+            caption(frame, rest, hints.map(|it| Line::styled(it, theme.dim()).right_aligned()));
+            let list = Action::Screen(ScreenAction::Enlarge(PaneId::Clients));
+            offers::mark(frame, rest, [Offer::line("clients")], cx);
+            offers::mark(
+                frame,
+                top,
+                [Offer::new("p99", Vec::new(), OfferAction::Execute(list))],
+                cx,
+            );
+        }
         axis.render(frame, labels, cx);
 
         divide(frame, heading, place, cx);

@@ -1,173 +1,229 @@
-//! The clients: which requests they wait for, and how long their last answers took.
+//! The requests of the clients: how long each has waited, and for what.
 
-use std::collections::{BTreeMap, VecDeque};
+pub(crate) mod list;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 
 use ratatui::Frame;
-use ratatui::layout::Position;
-use ratatui::text::Line;
+use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
 
 use crate::cells::area::take_top;
 use crate::cells::glyphs;
-use crate::cells::text;
-use crate::cells::text::{cell, number, whole};
+use crate::cells::text::{self, cell, number, whole};
+use crate::command::action::Action;
+use crate::command::keys::KeyContext;
+use crate::command::keys::press::char;
+use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::pane_key::PaneKey;
-use crate::model::context::Context;
-use crate::widgets::draw::{clock, draw_lines, framed, row_of};
+use crate::model::actions::questions::ask;
+use crate::model::context::following::Following;
+use crate::model::context::selection::FocusedItem;
+use crate::model::context::{Context, Navigation, Ticked};
+use crate::panes::clients::list::{Order, TITLES};
+use crate::widgets::draw::{draw_lines, framed_view, offers, row_of};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
-use epaxos_observe::events::cluster_event::{Effect, StepInput};
-use epaxos_observe::events::log::{Entry, EntryId};
-use epaxos_observe::events::results::brief;
-use epaxos_observe::network::fields::EventFields;
-use epaxos_observe::text::count::counted;
-use epaxos_observe::view::View;
-use epaxos_protocol::event;
-use epaxos_protocol::terms::command::{Client, Command};
-use epaxos_protocol::terms::id::ReplicaId;
-use epaxos_protocol::terms::time::Time;
+use epaxos_analysis::explain::question::{About, Question};
+use epaxos_observe::metrics::series::{Request, RequestKey};
 
-/// The list of clients.
+const CONTEXT: KeyContext = KeyContext::Pane("clients");
+
+const KEYS: &[TableRow] = &[
+    bind(
+        CONTEXT,
+        &[ENTER],
+        Action::Pane(PaneKey::Open),
+        "open",
+        "Ask why the request took its time",
+    ),
+    bind(
+        CONTEXT,
+        &[char('S')],
+        Action::Pane(PaneKey::Sort),
+        "sort",
+        "List the slowest or the newest requests first",
+    ),
+];
+
+/// The list of requests.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ClientsPane {
-    list: ListState,
+    place: ListState,
     filter: ListFilter,
-    clients: BTreeMap<Client, ClientActivity>,
-    /// The number of switches between clusters, and the next log entry to read.
-    read: (u64, EntryId),
+    order: Order,
+    rows: Vec<Request>,
+    /// Whether the rows keep their order, because the user chooses among them.
+    pub(crate) is_held: bool,
+    /// The main causes that the list has needed. Each takes a search.
+    causes: BTreeMap<RequestKey, KnownCause>,
+    /// The number of switches between clusters. Another one has other requests.
+    switches: u64,
 }
 
-/// What a client has asked, and what it was answered.
-#[derive(Clone, Debug, Default)]
-struct ClientActivity {
-    /// The unanswered requests by number, with the replica that received them, the time on its
-    /// clock, and the step. The replicas limit them.
-    waiting: BTreeMap<u64, (ReplicaId, Time, EntryId)>,
-    /// The replica that received the last request.
-    replica: ReplicaId,
-    answered: u64,
-    /// How many requests were received more than once.
-    repeated: u64,
-    /// How many requests remained unanswered, because their replica crashed.
-    unknown: u64,
-    /// The last answers with their latencies, the newest first. The steps of another implementation
-    /// have only the times at which the monitor relayed them, so their latencies are unknown.
-    answers: VecDeque<(String, String)>,
+#[derive(Clone, Debug)]
+struct KnownCause {
+    text: String,
+    /// The [`moment`] for which it holds. `None` if the request has ended.
+    at: Option<u64>,
 }
 
-impl ClientActivity {
-    fn propose(&mut self, command: &Command, entry: &Entry) {
-        let replica = entry.step.replica;
-        let earlier =
-            self.waiting.insert(command.request.number, (replica, entry.step.now, entry.id));
-        self.repeated += u64::from(earlier.is_some());
-        self.replica = replica;
-    }
-
-    fn answer(&mut self, reply: &event::Reply, entry: &Entry, view: &View) {
-        let Some((_, since, step)) = self.waiting.remove(&reply.command.request.number) else {
-            return;
-        };
-        self.answered += 1;
-        let answer = format!("{} = {}", reply.command, brief(&reply.outcome));
-        let latency = if entry.inferred {
-            "?".to_owned()
-        } else {
-            clock::between(view, [step, entry.id], entry.step.now.since(since))
-        };
-        self.answers.push_front((latency, answer));
-        self.answers.truncate(ANSWERS);
-    }
-
-    fn crash(&mut self, replica: ReplicaId) {
-        let before = self.waiting.len();
-        self.waiting.retain(|_, (receiver, ..)| *receiver != replica);
-        self.unknown += u64::try_from(before - self.waiting.len()).unwrap_or(0);
-    }
-
-    /// Returns the latencies of the last answers.
-    fn latencies(&self) -> String {
-        let latencies = self.answers.iter().map(|(latency, _)| latency.as_str());
-        latencies.collect::<Vec<_>>().join(" ")
+impl Following for ClientsPane {
+    fn set_following(&mut self, follow: bool) {
+        self.is_held = !follow;
+        if follow {
+            self.place = ListState::default();
+        }
     }
 }
 
 impl ClientsPane {
-    /// Reads the log entries since the last call, or all of them after a switch to another cluster.
-    fn read_log(&mut self, cx: &Context) {
-        if self.read.0 != cx.timeline.switches {
-            self.read = (cx.timeline.switches, 0);
-            self.clients.clear();
-        }
-        for id in self.read.1.max(cx.view().log.truncated())..cx.view().log.len() {
-            if let Some(entry) = cx.view().log.get(id) {
-                self.read_entry(entry, cx.view());
+    fn update_rows(&mut self, cx: &Context, height: usize) {
+        let view = cx.view();
+        let kept = list::kept(view);
+        let causes = RefCell::new(std::mem::take(&mut self.causes));
+        let cause = |request: &Request| {
+            let at = request.end.is_none().then(|| moment(cx));
+            let mut causes = causes.borrow_mut();
+            let key = request.key();
+            if causes.get(&key).is_none_or(|known| known.at != at) {
+                causes
+                    .insert(key.clone(), KnownCause { text: list::main_cause(view, request), at });
             }
-        }
-        self.read.1 = cx.view().log.len();
-    }
-
-    fn read_entry(&mut self, entry: &Entry, view: &View) {
-        let replica = entry.step.replica;
-        match &entry.step.input {
-            StepInput::Propose(commands) => {
-                for command in commands {
-                    let client = self.clients.entry(command.request.client.clone()).or_default();
-                    client.propose(command, entry);
-                }
-            }
-            StepInput::Crash | StepInput::Panic(_) => {
-                self.clients.values_mut().for_each(|client| client.crash(replica));
-            }
-            _ => {}
-        }
-        for effect in &entry.step.effects {
-            if let Effect::Reply(reply) = effect
-                && let Some(client) = self.clients.get_mut(&reply.command.request.client)
-            {
-                client.answer(reply, entry, view);
-            }
-        }
-    }
-
-    /// Returns the clients that match the filter.
-    fn listed(&self) -> Vec<(&Client, &ClientActivity)> {
-        let query = self.filter.query();
-        let matches = |(client, history): &(&Client, &ClientActivity)| {
-            let mut fields = EventFields::default();
-            fields.replicas.push(history.replica);
-            query.is_empty() || query.matches(&fields, || client.to_string())
+            causes[&key].text.clone()
         };
-        self.clients.iter().filter(matches).collect()
+        if self.is_held {
+            for row in self.rows.iter_mut().filter(|row| row.end.is_none()) {
+                let open = view.series.open_request(row.at, &row.command.request);
+                let now = kept.get(&row.key()).copied().or(open);
+                now.inspect(|now| row.clone_from(now));
+            }
+            // The monitor has missed or forgotten the end of the others.
+            let is_open =
+                |row: &Request| view.series.open_request(row.at, &row.command.request).is_some();
+            self.rows.retain(|row| row.end.is_some() || is_open(row));
+        } else {
+            let listed = list::listed(view, self.order, self.filter.query(), cause);
+            self.rows = listed.into_iter().cloned().collect();
+        }
+        self.place.keep_in_view(self.rows.len(), height);
+        self.rows.iter().skip(self.place.offset).take(height).for_each(|row| drop(cause(row)));
+        self.causes = causes.into_inner();
+        if !self.is_held {
+            self.causes.retain(|key, _| kept.contains_key(key));
+        }
+    }
+
+    fn selected(&self) -> Option<&Request> {
+        self.rows.get(self.place.selected)
+    }
+
+    fn row(&self, cx: &Context, index: usize, widths: Widths) -> Line<'static> {
+        let theme = cx.theme();
+        let request = &self.rows[index];
+        let is_selected = index == self.place.selected;
+        let answer = match request.end {
+            None => theme.notable(),
+            Some(end) if end.is_answered => theme.strong(),
+            Some(_) => theme.bad(),
+        };
+        let cells = list::cells(cx.view(), request);
+        let cause = self.causes.get(&request.key()).map_or("", |known| &known.text);
+        let mut spans = widths.spans(cells.each_ref().map(String::as_str), cause, theme.text());
+        spans[0] = whole(if is_selected { glyphs::SELECTED } else { " " }, 1, theme.accent());
+        spans[ANSWER_SPAN].style = answer;
+        row_of(theme, spans, is_selected)
+    }
+
+    fn render_offers(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let offer = |key: PaneKey, label| cx.offer_in_pane(place.focused, key, label);
+        let own = [offer(PaneKey::Open, "why"), offer(PaneKey::Sort, self.order.other().name())];
+        let words = format!(" {} ", offers::joined(&own));
+        let Some(edge) = place.area.rows().next_back() else { return };
+        let width = offers::columns(&words);
+        if width + 2 <= edge.width {
+            let cells = Rect { x: edge.right() - width - 1, width, ..edge };
+            frame.render_widget(Span::styled(words, cx.theme().dim()), cells);
+            offers::mark(frame, cells, own, cx);
+        }
+    }
+}
+
+/// Returns a number that changes when the cause of an open request is worth another search.
+fn moment(cx: &Context) -> u64 {
+    let view = cx.view();
+    if view.load.is_some() && !cx.is_stepping() {
+        view.series.present().as_secs()
+    } else {
+        view.version
     }
 }
 
 impl Pane for ClientsPane {
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
+    }
+
     fn titles(&self) -> &'static [&'static str] {
         &["Clients"]
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
-        let rows = place.height(HEADINGS);
-        if rows > 0 {
-            self.read_log(cx);
-            self.list.keep_in_view(self.listed().len(), rows);
+        if self.switches != cx.timeline.switches {
+            self.switches = cx.timeline.switches;
+            self.causes.clear();
+            self.release();
+        }
+        let height = place.height(HEADINGS);
+        if height > 0 {
+            self.update_rows(cx, height);
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
-        let PaneKey::Go(to) = command else { return Handled::Ignored };
-        self.list.go(to.by(place.height(HEADINGS)), self.listed().len());
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            PaneKey::Go(to) => {
+                let by = to.by(place.height(HEADINGS));
+                self.place.go(by, self.rows.len());
+                // New requests come in at the top.
+                self.after_move(by.saturating_neg(), self.place.selected == 0);
+            }
+            PaneKey::Sort => {
+                self.order = self.order.other();
+                self.release();
+            }
+            PaneKey::Open => {
+                let Some(request) = self.selected() else { return Handled::Ignored };
+                // Without an instance, the replica holds the command back.
+                let instance = request.instance.map(|(id, _)| About::Instance(id));
+                ask(cx, Question::new(instance.unwrap_or(About::Replica(request.at))));
+            }
+            _ => return Handled::Ignored,
+        }
         Handled::Done
     }
 
     fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
-        matches!(command, PaneKey::Go(_)).then_some(true)
+        match command {
+            PaneKey::Go(_) | PaneKey::Sort => Some(true),
+            PaneKey::Open => Some(self.selected().is_some()),
+            _ => None,
+        }
     }
 
     fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<usize> {
-        let index = self.list.offset + place.row_at(at, HEADINGS)?;
-        (index < self.listed().len()).then(|| self.list.selected = index)?;
+        let index = self.place.offset + place.row_at(at, HEADINGS)?;
+        (index < self.rows.len()).then(|| self.place.selected = index)?;
+        self.hold();
         Some(index)
+    }
+
+    fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {
+        if *to == Navigation::Continue {
+            self.release();
+        }
     }
 
     fn filter(&self) -> Option<&ListFilter> {
@@ -178,61 +234,84 @@ impl Pane for ClientsPane {
         Some(&mut self.filter)
     }
 
-    /// Returns the client with its last answers.
-    fn text_to_copy(&self, _cx: &Context) -> Option<String> {
-        let listed = self.listed();
-        let (client, history) = listed.get(self.list.selected)?;
-        let waiting = counted(history.waiting.len(), "waiting request");
-        let answers = history.answers.iter();
-        let answers = answers.map(|(latency, answer)| format!("\n  {latency} {answer}"));
-        Some(format!(
-            "{client}: {waiting}, {} answered{}",
-            history.answered,
-            answers.collect::<String>()
-        ))
+    fn filter_changed(&mut self, _cx: &mut Context) {
+        self.release();
+    }
+
+    fn focused_item(&self, _cx: &Context) -> FocusedItem {
+        FocusedItem { replica: self.selected().map(|request| request.at), ..FocusedItem::default() }
+    }
+
+    /// The waits of open requests follow the clock.
+    fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
+        cx.derived.charts.has_moved && cx.view().series.open_requests().next().is_some()
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        self.selected().map(|request| list::sentence(cx.view(), request))
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
-        let listed = self.listed();
-        let waiting: usize = listed.iter().map(|(_, client)| client.waiting.len()).sum();
-        let remark = format!("{}, {waiting} waiting", counted(listed.len(), "client"));
-        let mut rows = framed(frame, place, theme, &self.filter.title("Clients"), &remark);
-        let heading = take_top(&mut rows, HEADINGS);
-        let title = " client         at  waiting answered repeated unknown  last answers took";
-        draw_lines(frame, heading, vec![Line::styled(title, theme.heading())]);
-        if listed.is_empty() {
-            let hint = " No client has sent a request yet.";
+        let title = self.filter.title(&format!("Clients, {}", self.order.name()));
+        let remark = list::summary(cx.view(), self.rows.len());
+        let mut rows = framed_view(frame, place, cx, [&title, &remark], self.is_held);
+        let widths = Widths::of(usize::from(rows.width));
+        let [cells @ .., cause] = TITLES;
+        let heading = Line::from(widths.spans(cells, cause, theme.heading()));
+        draw_lines(frame, take_top(&mut rows, HEADINGS), vec![heading]);
+        if self.rows.is_empty() {
+            let is_first = cx.view().series.request_count() == 0;
+            let hint = if is_first {
+                " No client has sent a request yet."
+            } else {
+                " No request matches."
+            };
             return draw_lines(frame, rows, vec![Line::styled(hint, theme.dim())]);
         }
-        let seen = listed.into_iter().enumerate().skip(self.list.offset);
-        let lines = seen.take(usize::from(rows.height)).map(|(index, (client, history))| {
-            let selected = index == self.list.selected;
-            let mark = if selected { glyphs::SELECTED } else { " " };
-            let count = |count: u64, columns, style| {
-                let style = if count == 0 { theme.dim() } else { style };
-                number(&text::brief(count, columns), columns, style)
-            };
-            let waiting = u64::try_from(history.waiting.len()).unwrap_or(u64::MAX);
-            let spans = vec![
-                whole(mark, 1, theme.accent()),
-                cell(&client.to_string(), 14, theme.strong()),
-                cell(&history.replica.to_string(), 3, theme.text()),
-                count(waiting, 9, theme.notable()),
-                count(history.answered, 9, theme.text()),
-                count(history.repeated, 9, theme.notable()),
-                count(history.unknown, 8, theme.notable()),
-                whole("  ", 2, theme.text()),
-                cell(&history.latencies(), 30, theme.text()),
-            ];
-            row_of(theme, spans, selected)
-        });
-        draw_lines(frame, rows, lines.collect());
+        let seen = (self.place.offset..self.rows.len()).take(usize::from(rows.height));
+        draw_lines(frame, rows, seen.map(|index| self.row(cx, index, widths)).collect());
+        self.render_offers(frame, place, cx);
     }
 }
 
+/// The columns of the cells that depend on the room. A narrow list omits the client.
+#[derive(Clone, Copy)]
+struct Widths {
+    all: usize,
+    command: usize,
+    client: usize,
+    path: usize,
+}
+
+impl Widths {
+    fn of(all: usize) -> Self {
+        match all {
+            110.. => Self { all, command: 24, client: 14, path: 9 },
+            _ => Self { all, command: 14, client: 0, path: 5 },
+        }
+    }
+
+    /// Returns a row, which begins with the place for the mark of the selection.
+    fn spans(self, cells: [&str; 6], cause: &str, style: Style) -> Vec<Span<'static>> {
+        let [command, client, instance, path, commit, answer] = cells;
+        let mut spans = vec![
+            whole(" ", 1, style),
+            cell(command, self.command, style),
+            if self.client == 0 { Span::raw("") } else { cell(client, self.client, style) },
+            cell(instance, 9, style),
+            cell(path, self.path, style),
+            number(commit, 7, style),
+            number(answer, 7, style),
+        ];
+        let rest = self.all.saturating_sub(spans.iter().map(Span::width).sum());
+        spans.push(Span::styled(text::left(&format!(" {cause}"), rest), style));
+        spans
+    }
+}
+
+/// The place of the answer among the spans of a row.
+const ANSWER_SPAN: usize = 6;
+
 /// The number of rows with the titles of the columns.
 const HEADINGS: u16 = 1;
-
-/// How many answers of a client are shown.
-const ANSWERS: usize = 4;

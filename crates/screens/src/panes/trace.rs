@@ -5,7 +5,7 @@ pub(crate) mod list;
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
 use crate::cells::glyphs;
 use crate::cells::text;
@@ -16,12 +16,16 @@ use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::Offer;
 use crate::command::pane_key::PaneKey;
+use crate::model::actions::questions::ask;
 use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
-use crate::model::context::{Context, Navigation, Severity};
+use crate::model::context::{Context, Navigation};
 use crate::panes::trace::list::TraceList;
 use crate::widgets::draw::{dependencies, draw_lines, framed_view, offers, row_of, welcome};
 use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use epaxos_analysis::explain::answer::ClauseLink;
+use epaxos_analysis::explain::question::{About, Question};
+use epaxos_analysis::export::trace::gap;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::trace::{TraceLine, TracePart};
 use epaxos_observe::text::count::counted;
@@ -36,7 +40,7 @@ const KEYS: &[TableRow] = &[bind(
     &[ENTER],
     Action::Pane(PaneKey::Open),
     "open",
-    "Show the instance of the selected line",
+    "Show the whole message or step of the selected line",
 )];
 
 /// The list of trace lines.
@@ -56,6 +60,9 @@ impl Pane for TracePane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
+        if cx.trace_filter != *self.list.filter.query() {
+            cx.trace_filter = self.list.filter.query().clone();
+        }
         self.list.scan(cx.view(), cx.timeline.switches);
         self.list.keep_in_view(cx.view(), place.height(0));
     }
@@ -63,10 +70,14 @@ impl Pane for TracePane {
     fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
             PaneKey::Go(to) => self.list.move_by(cx.view(), to.by(place.height(0))),
-            PaneKey::Open => match self.list.selected(cx.view()).and_then(TraceLine::instance) {
-                Some(instance) => cx.selection.select(instance),
-                None => cx.notify("this line has no single instance", Severity::Plain),
-            },
+            PaneKey::Open => {
+                let Some(line) = self.list.selected(cx.view()) else { return Handled::Ignored };
+                let question = Question::new(subject(line));
+                if let Some(instance) = line.instance() {
+                    cx.selection.select_for_answer(Some(instance));
+                }
+                ask(cx, question);
+            }
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -89,7 +100,7 @@ impl Pane for TracePane {
 
     fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
         match to {
-            Navigation::Event(entry) => {
+            Navigation::Event(entry) | Navigation::Link(ClauseLink::Entry(entry)) => {
                 self.list.scan(cx.view(), cx.timeline.switches);
                 self.list.select_entry(cx.view(), *entry);
             }
@@ -126,6 +137,9 @@ impl Pane for TracePane {
         if cx.view().trace_len == 0 {
             return render_empty(frame, rows, cx);
         }
+        // Beside other panes, the lines need all the room.
+        let has_times =
+            place.area.width == frame.area().width && place.area.height * 2 > frame.area().height;
         let position = self.list.place(cx.view());
         let seen = (position.offset..self.list.len(cx.view())).take(usize::from(rows.height));
         let lines = seen.filter_map(|index| {
@@ -134,7 +148,8 @@ impl Pane for TracePane {
             let first = index == position.offset
                 || before.is_none_or(|before| before.entry.id != line.entry.id);
             let focused = index == position.selected && place.focused;
-            Some(row(cx, line, first, focused, usize::from(rows.width)))
+            let times = has_times.then(|| times(line, before, first));
+            Some(row(cx, line, first, focused, times, usize::from(rows.width)))
         });
         draw_lines(frame, rows, lines.collect());
     }
@@ -172,11 +187,30 @@ fn render_empty(frame: &mut Frame, rows: Rect, cx: &Context) {
     offers::mark(frame, rows, [Offer::line("trace")], cx);
 }
 
+/// Returns the message of a line, or else its step.
+fn subject(line: &TraceLine) -> About {
+    let message = match line.part() {
+        TracePart::Input(input) => input.message(),
+        TracePart::Effect(Effect::Send(envelope)) => Some(envelope),
+        TracePart::Effect(_) => None,
+    };
+    message.map_or(About::Entry(line.entry.id), |envelope| About::Message(envelope.id))
+}
+
+/// Returns the time of a line and the gap since the line above. The further lines of a step have neither.
+fn times(line: &TraceLine, above: Option<&TraceLine>, is_first: bool) -> String {
+    let time = line.entry.time;
+    let gap = gap(above.map(|above| above.entry.time), time);
+    let times = format!("{:>3}.{:03}s {gap:>6} ", time.as_secs(), time.subsec_millis());
+    if is_first { times } else { " ".repeat(text::width(&times)) }
+}
+
 fn row(
     cx: &Context,
     line: &TraceLine,
     first: bool,
     focused: bool,
+    times: Option<String>,
     columns: usize,
 ) -> Line<'static> {
     let theme = cx.theme();
@@ -185,9 +219,11 @@ fn row(
     let number = format!("#{}", line.entry.id);
     let shown = if first { number.as_str() } else { "" };
     let numbers = text::width(&format!("#{} ", cx.view().log.len())).max(6);
-    let room = columns.saturating_sub(text::width(mark) + numbers);
+    let times = times.unwrap_or_default();
+    let room = columns.saturating_sub(text::width(mark) + text::width(&times) + numbers);
     let spans = vec![
         whole(mark, 1, theme.accent()),
+        Span::styled(times, theme.dim()),
         cell(shown, numbers, theme.dim()),
         whole(&fitted(cx, line, room), room, style(theme, line)),
     ];

@@ -100,15 +100,9 @@ fn expects_answers(Observed { proposals, view, .. }: &Observed, overdue: u64, wa
 
 /// Names the oldest proposal without an answer, with the reason, and counts the others.
 pub(super) fn describe_open(Observed { proposals, view, .. }: &Observed) -> Option<String> {
-    let (request, Proposal { leader, operation, .. }) =
+    let (request, Proposal { operation, .. }) =
         proposals.open().min_by_key(|(_, proposal)| proposal.submission)?;
-    let reason = if view.conditions.paused {
-        Some("the cluster is paused".to_owned())
-    } else if reach::with_majority(view).contains(*leader) {
-        waits_for(view, request)
-    } else {
-        Some(format!("{leader} reaches no majority"))
-    };
+    let reason = waits_for(view, request);
     let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
     let others = match proposals.open().len() - 1 {
         0 => String::new(),

@@ -1,4 +1,4 @@
-//! The four views as text: the logs, the dependency graph, the trace and the metrics.
+//! The views as text: the logs, the dependency graph, the trace, the metrics and the clients.
 
 use crate::cells::graph::order::InstanceOrder;
 use crate::cells::graph::relation::named;
@@ -7,7 +7,8 @@ use crate::command::action::ScreenAction;
 use crate::command::ids::{PaneId, Screen};
 use crate::model::context::Context;
 use crate::panes::logs::column::Column;
-use crate::panes::metrics;
+use crate::panes::{clients, metrics};
+use epaxos_analysis::export::trace;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::{ReplicaView, View};
 use epaxos_protocol::terms::instance::Phase;
@@ -17,12 +18,14 @@ pub(super) fn as_text(action: &Action, cx: &Context) -> Option<Vec<String>> {
     let Action::Screen(action) = action else { return None };
     Some(match action {
         ScreenAction::Show(Screen::Overview) => {
-            [logs(cx.view()), graph(cx), trace(cx.view()), metrics::as_text(cx)]
-                .join(&String::new())
+            [logs(cx.view()), graph(cx), trace(cx), metrics::as_text(cx)].join(&String::new())
         }
         ScreenAction::Enlarge(PaneId::Logs) => logs(cx.view()),
         ScreenAction::Show(Screen::Graph) | ScreenAction::Enlarge(PaneId::Graph) => graph(cx),
-        ScreenAction::Enlarge(PaneId::Trace) => trace(cx.view()),
+        ScreenAction::Enlarge(PaneId::Trace) => trace(cx),
+        ScreenAction::Enlarge(PaneId::Clients) => {
+            clients::list::as_text(cx.view(), &cx.trace_filter)
+        }
         ScreenAction::Show(Screen::Metrics) | ScreenAction::Enlarge(PaneId::Counters) => {
             metrics::as_text(cx)
         }
@@ -102,10 +105,13 @@ fn node(order: &InstanceOrder, position: usize) -> String {
     format!("  {id} {}: {}, {attributes}{}", known.payload, known.phase, cycle.unwrap_or_default())
 }
 
-fn trace(view: &View) -> Vec<String> {
-    let mut lines = vec![format!("Trace: {}", counted(view.trace_len, "line"))];
+fn trace(cx: &Context) -> Vec<String> {
+    let view = cx.view();
+    let matching = trace::lines(view, &cx.trace_filter);
+    let mut lines =
+        vec![format!("Trace: {}", trace::heading(view, &cx.trace_filter, matching.len()))];
     lines.extend(left_out(view.trace_truncated(), "earlier line"));
-    lines.extend(view.trace.iter().map(|line| format!("  #{} {line}", line.entry.id)));
+    lines.extend(matching);
     lines
 }
 

@@ -1,6 +1,6 @@
 //! The dashboard of the screen Metrics.
 
-mod reading;
+pub mod reading;
 mod recount;
 mod stalls;
 

@@ -101,17 +101,18 @@ fn long_a_search_result_does_not_interrupt_the_user() {
 fn a_condition_that_already_holds_starts_no_search() {
     let mut user = User::conflict(LARGE);
     let steps = live_len(&user);
-    let screen = command(&mut user, "find path=slow");
-    let (message, _) = user.app.context().feedback.message.clone().expect("a message");
-    assert!(message.starts_with("path=slow: already true at #"), "{screen}");
-    assert!(message.ends_with(&format!("; to search from here, add since=#{steps}")));
+    let screen = command(&mut user, "find phase(R0.0)=committed");
+    assert!(screen.contains("phase(R0.0)=committed: already true at #"), "{screen}");
     assert!(user.tasks.is_empty());
     command(&mut user, "branch");
     let here = user.app.context().timeline.position();
     let screen = command(&mut user, "until phase(R0.0)=committed");
     assert!(screen.contains("phase(R0.0)=committed: already true at #"), "{screen}");
     let screen = command(&mut user, "until path=slow");
-    assert!(screen.contains("path=slow: already true at #"), "{screen}");
+    assert!(
+        screen.contains("path=slow was not reached"),
+        "an earlier step does not count: {screen}"
+    );
     assert_eq!((user.app.context().timeline.position(), live_len(&user)), (here, steps));
     let screen = command(&mut user, "find violations");
     assert!(screen.contains("Did you mean violation?"), "{screen}");

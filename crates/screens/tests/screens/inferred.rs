@@ -94,7 +94,7 @@ fn no_screen_claims_unseen_state() {
         ("4", "? waiting   p50 ?  p99 ?   9.0 messages per command"),
         ("4", "fast path 75%"),
         ("5", "not their stores"),
-        ("5", "? ? ? ?"),
+        ("5", "4 requests, ? waiting"),
         ("7 Left", "its timers are unknown"),
         ("8 G", "Not checked: the executions"),
     ] {

@@ -1,5 +1,6 @@
 //! Snapshots of the screens, and tests of keys, clicks and commands.
 
+mod breakpoints;
 mod browser;
 mod challenges;
 mod charts;
@@ -63,6 +64,7 @@ mod story;
 mod suggestions;
 mod switching;
 mod times;
+mod trace_times;
 mod traced_logs;
 mod transactions;
 mod transcripts;

@@ -97,7 +97,7 @@ impl Lines {
 }
 
 /// Returns a pipe to a cluster whose messages need time.
-fn pipe() -> Lines {
+pub fn pipe() -> Lines {
     let mut user = Lines::new(FrontEnd::Pipe);
     user.cluster.settles = false;
     user
@@ -122,9 +122,14 @@ fn a_piped_line_waits_for_the_answer_before_it() {
 #[test]
 fn a_pipe_ends_with_the_reason_for_a_missing_answer() {
     for (obstacle, seconds, kind, reason) in [
-        ("pause", 0, "Warning", "the cluster is paused"),
-        ("crash R1; crash R2; crash R3", 0, "Error", "R0 reaches no majority"),
-        ("partition R0", 0, "Error", "R0 reaches no majority"),
+        ("pause", 0, "Warning", "R0.0 is pre-accepted, and the cluster is paused"),
+        (
+            "crash R1; crash R2; crash R3",
+            0,
+            "Error",
+            "R0.0 is pre-accepted, and R0 reaches no majority",
+        ),
+        ("partition R0", 0, "Error", "R0.0 is pre-accepted, and R0 reaches no majority"),
         ("hold", 1, "Error", "R0.0 is pre-accepted"),
         ("delay 1m", 10, "Error", "R0.0 is pre-accepted"),
     ] {

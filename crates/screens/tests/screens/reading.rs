@@ -226,11 +226,12 @@ fn quotation_marks_mean_the_same_in_every_command() {
         (r#"put cfg {"port":80}; get cfg"#, r#"get cfg = "{\"port\":80}""#),
         (r#"put "a\tb" "\xff"; list a"#, r#"{"a\tb"="\xff"}"#),
         (r#"put 'my key' 1; break key="my key"; break"#, r#"break key="my key""#),
-        (r#"unbreak; until key="my key""#, "already true"),
+        (r#"unbreak; until key="my key""#, "running until key=\"my key\""),
     ] {
         go(&mut user, line);
         assert!(user.text().contains(answer), "{line}\n{}", user.text());
     }
+    go(&mut user, "cancel");
     user.type_in("get my");
     user.press("Tab Enter");
     assert!(user.text().contains(r#"get "my key" = 1"#), "{}", user.text());

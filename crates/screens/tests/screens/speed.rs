@@ -132,7 +132,8 @@ fn a_latency_is_the_time_that_the_user_has_waited() {
     let mut viewer = Viewer::new(5, LARGE, &["slow", "put x 1", "put x 2 @R4"]);
     viewer.watch(3);
     viewer.enter("slow off");
-    for (screen, time) in [("2", "400.0ms"), ("5", "1.6s 800.0ms"), ("1", "commit 1.6s")] {
+    for (screen, time) in [("2", "400.0ms"), ("5", "slow        1.6s   1.6s"), ("1", "commit 1.6s")]
+    {
         viewer.press(screen);
         viewer.watch_for(time, 0);
     }

@@ -199,7 +199,7 @@ fn long_at_full_speed_each_story_has_just_ended() {
 #[test]
 fn a_stuck_subject_says_why_and_gives_way() {
     let cases: [(&[&str], &str); 3] = [
-        (&["hold from=R4 kind=PreAccept"], "A hold rule keeps its PreAccept back."),
+        (&["hold from=R4 kind=PreAccept"], "A rule holds its PreAccept."),
         (&["partition R4"], "R4 tries to decide it, but can get only 1 of 3 votes."),
         (&["hold instance=R3.0", "put mine 0 @R3", "put y 1 @R3", "put y 2 @R3", "sleep 2s"], ""),
     ];

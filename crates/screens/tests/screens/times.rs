@@ -373,7 +373,7 @@ fn rejected_or_harmless_commands_start_no_branch() {
         ("put x 1 @R7", "unknown replica R7"),
         ("release kind=Commit", "no rule"),
         ("unbreak path=slow", "no breakpoint"),
-        ("break path=slow", "this applies to branches that start here"),
+        ("break path=slow", "pausing after each step with path=slow"),
         ("break", "break path=slow"),
         ("status R0.0", "R0 R0.0"),
         ("run", ""),

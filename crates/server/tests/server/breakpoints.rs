@@ -109,9 +109,8 @@ fn breakpoint() -> impl Strategy<Value = Query> {
         "replica=R2",
         "Recover",
     ];
-    let term = prop::sample::select(terms.to_vec()).prop_map(|term| Query::term(term).unwrap());
-    prop::collection::vec(term, 1..3)
-        .prop_map(|terms| terms.into_iter().fold(Query::default(), Query::and))
+    let term = prop::sample::select(terms.to_vec());
+    prop::collection::vec(term, 1..3).prop_map(|terms| Query::parse(&terms.join(" ")))
 }
 
 proptest! {

@@ -303,7 +303,7 @@ fn a_pause_holds_all_messages_and_stops_the_clocks() {
     script.run("sleep 500ms\nsettle");
     assert_eq!(
         script.take_output(),
-        ["put x 1 is open: R1.0 is pre-accepted, and 1 message about it is held"]
+        ["put x 1 is open: R1.0 is pre-accepted, and the cluster is paused"]
     );
     assert_eq!(script.cluster.in_flight().len(), 1);
     script.run("wake R1");

@@ -67,7 +67,7 @@ async fn only_a_monitor_that_has_paused_a_replica_resets_its_breakpoint() {
     let subscriber = Some(Subscriber::from(reports));
     let cluster = start_embedded(&ClusterOptions::embedded(3), subscriber).unwrap();
     let set = async |replica, paused| {
-        let breakpoints = vec![Query::term("key=k1").unwrap()];
+        let breakpoints = vec![Query::parse("key=k1")];
         let conditions = NetworkConditions { paused, breakpoints, ..NetworkConditions::default() };
         cluster.control(replica, UserOperation::SetConditions(conditions.into())).await.unwrap();
     };

@@ -123,7 +123,7 @@ async fn a_pause_and_a_crash_end_with_their_monitor() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replica_names_the_breakpoint_that_has_paused_it() {
     let cluster = start(false);
-    let breakpoints = vec![Query::term("key=x").unwrap()];
+    let breakpoints = vec![Query::parse("key=x")];
     let breaks = set(NetworkConditions { breakpoints, ..NetworkConditions::default() });
     act(&cluster, "ann", vec![MonitorAction::Attach, breaks]).await;
     let client = Connection::new(cluster.endpoint(R0), None).unwrap();
@@ -140,7 +140,7 @@ async fn a_replica_names_the_breakpoint_that_has_paused_it() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_breakpoints_of_a_monitor_are_gone_when_it_has_left() {
     let cluster = start(false);
-    let breakpoints = vec![Query::term("key=x").unwrap()];
+    let breakpoints = vec![Query::parse("key=x")];
     let breaks = NetworkConditions { breakpoints, ..NetworkConditions::default() };
     for round in 0..20 {
         let monitor = attach(&cluster, "ann").await;
@@ -156,7 +156,7 @@ async fn the_breakpoints_of_a_monitor_are_gone_when_it_has_left() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replica_that_has_stopped_by_itself_continues_when_the_monitor_leaves() {
     let cluster = start(false);
-    let breakpoints = vec![Query::term("key=x").unwrap()];
+    let breakpoints = vec![Query::parse("key=x")];
     let breaks = NetworkConditions { breakpoints, ..NetworkConditions::default() };
     let monitor = attach(&cluster, "ann").await;
     monitor.control(R0, UserOperation::SetConditions(breaks.into())).await.unwrap();

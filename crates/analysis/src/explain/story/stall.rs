@@ -2,9 +2,10 @@
 
 use crate::explain::attempt::Reachability;
 use crate::explain::evidence::Evidence;
-use crate::explain::standing::{Standing, Takeover, helpful_flights};
+use crate::explain::standing::{Standing, Takeover};
 use crate::explain::story::wording::name;
-use epaxos_observe::network::conditions::HeldBy;
+use crate::explain::wait;
+use epaxos_observe::view::wait::WaitCause;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Says why a replica has not executed a decided instance.
@@ -40,20 +41,22 @@ pub(super) fn undecided(evidence: Evidence<'_>, id: InstanceId) -> String {
             "{proposer} tries to decide it, but can get only {possible} of {needed} votes."
         );
     }
-    let Some(attempt) = attempt else {
+    if attempt.is_none() {
         return format!("{proposer} waits for the decision on a conflict.");
-    };
-    let hindered = helpful_flights(evidence, attempt).into_iter().find_map(|flight| {
-        let kind = flight.envelope.message.kind();
-        match flight.held? {
-            HeldBy::Rule => Some(format!("A hold rule keeps its {kind} back.")),
-            HeldBy::Delay(_) if !evidence.0.conditions.is_only_slowed(&flight.envelope) => {
-                Some(format!("Its {kind} is still on its way."))
-            }
-            HeldBy::Delay(_) | HeldBy::Pause => None,
-        }
-    });
-    hindered.unwrap_or_else(|| format!("{proposer} waits for more replies."))
+    }
+    let is_slowed =
+        || evidence.flights(id).all(|it| evidence.0.conditions.is_only_slowed(&it.envelope));
+    match evidence.0.wait_cause(proposer, id) {
+        cause @ (WaitCause::HoldRule(_) | WaitCause::Lost { .. }) => sentence(cause),
+        cause @ WaitCause::Travel(_) if !is_slowed() => sentence(cause),
+        _ => format!("{proposer} waits for more replies."),
+    }
+}
+
+fn sentence(cause: WaitCause) -> String {
+    let mut words = wait::clause(cause, true);
+    words[..1].make_ascii_uppercase();
+    words + "."
 }
 
 fn takeover(takeover: Option<Takeover>) -> &'static str {

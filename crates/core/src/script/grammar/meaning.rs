@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::script::command::{Burst, Inspection, MemberChange, NetworkChange, ScriptCommand};
+use crate::script::grammar::errors::with_example;
 use crate::script::grammar::syntax::Syntax;
 use crate::script::load::{ConflictWord, LoadWord};
 use crate::script::topology;
@@ -31,8 +32,8 @@ impl Syntax {
             Self::Step { count } => ScriptCommand::Step(count),
             Self::Round => ScriptCommand::Round,
             Self::Break { terms } if terms.is_empty() => Inspect(Inspection::Breakpoints),
-            Self::Break { terms } => ScriptCommand::Break(all_of(terms)),
-            Self::Unbreak { terms } => ScriptCommand::Unbreak(all_of(terms)),
+            Self::Break { terms } => ScriptCommand::Break(query(terms, "break")?),
+            Self::Unbreak { terms } => ScriptCommand::Unbreak(query(terms, "unbreak")?),
             Self::Preview { next } => Inspect(Inspection::Preview(next)),
             Self::Deliver { which } => ScriptCommand::Deliver(selector(&which)?),
             Self::Drop { which } => ScriptCommand::Drop(selector(&which)?),
@@ -117,8 +118,8 @@ fn load(rate: Option<LoadWord>, conflict: Option<ConflictWord>) -> Result<Script
     })
 }
 
-fn all_of(terms: Vec<Query>) -> Query {
-    terms.into_iter().fold(Query::default(), Query::and)
+fn query(terms: Vec<String>, command: &str) -> Result<Query, String> {
+    Query::checked(terms).map_err(|reason| with_example(&reason, command))
 }
 
 fn partition(words: &[PartitionWord]) -> Result<NetworkChange, String> {

@@ -13,7 +13,6 @@ use crate::script::words::{
 };
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::Delay;
-use epaxos_observe::network::query::Query;
 use epaxos_observe::network::slow_motion::SlowMotion;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
@@ -124,14 +123,14 @@ pub(super) enum Syntax {
     /// Pause when an event matches a description, or list the breakpoints
     Break {
         /// Terms; an event must match all of them
-        #[arg(value_parser = Query::term, value_name = "path=P|kind=K|from=R|to=R|key=K|instance=I|component>N|seq>N|WORD")]
-        terms: Vec<Query>,
+        #[arg(value_name = "path=P|kind=K|from=R|to=R|key=K|instance=I|component>N|seq>N|WORD")]
+        terms: Vec<String>,
     },
     /// Remove one breakpoint, or all
     Unbreak {
         /// Description of the breakpoint
-        #[arg(value_parser = Query::term, value_name = "path=P|kind=K|from=R|to=R|key=K|instance=I|component>N|seq>N|WORD")]
-        terms: Vec<Query>,
+        #[arg(value_name = "path=P|kind=K|from=R|to=R|key=K|instance=I|component>N|seq>N|WORD")]
+        terms: Vec<String>,
     },
     /// Show the effect of a message or of a replica's next timer in advance
     Preview {

@@ -64,6 +64,7 @@ fn random_graph(random: &mut Rng, count: usize) -> (View, Vec<InstanceId>) {
             attributes: Attributes { seq: random.u64(1..=12), deps },
             path: None,
             since: 0,
+            committed_in: None,
             cause: None,
             known: Time::default(),
             committed_after: None,

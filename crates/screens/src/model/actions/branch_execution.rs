@@ -4,15 +4,16 @@ use crate::model::actions::branches::begin_branch;
 use crate::model::actions::challenge::play_move;
 use crate::model::actions::clocks::pause_branch;
 use crate::model::actions::clocks::start_branch_clock;
+use crate::model::actions::confirming::confirmed;
 use crate::model::actions::jobs::stop_replay;
 use crate::model::actions::playback::start_playback;
 use crate::model::actions::replaying::continue_advance;
+use crate::model::actions::replaying::play_steps;
 use crate::model::actions::reports::follow_replay;
 use crate::model::actions::reports::on_report;
 use crate::model::actions::reports::take_pending;
 use crate::model::actions::requests::order_of;
 use crate::model::actions::requests::send_request;
-use crate::model::actions::timeline::skip_steps;
 use crate::model::context::jobs::BranchAdvance;
 use crate::model::context::jobs::Job;
 use crate::model::context::observed::Origin;
@@ -92,10 +93,11 @@ fn try_without_branch(
     }
     let mut output = Session::default().perform(&mut replay.cluster, command)?;
     follow_replay(cx, Origin::Past);
-    if output.is_empty() {
+    if output.is_empty() && !matches!(command, ScriptCommand::Break(_) | ScriptCommand::Unbreak(_))
+    {
         output.push("this applies to branches that start here".to_owned());
     }
-    Ok(Some(output))
+    confirmed(command, Ok(output)).map(Some)
 }
 
 /// Executes a command as a control of the player, if the run has a recorded course from here. Returns
@@ -106,9 +108,9 @@ fn follow_recording(cx: &mut Context, command: &ScriptCommand) -> bool {
     let has_next = cx.has_next_step() && cx.showing() != Showing::Challenge;
     match command {
         ScriptCommand::Step(StepCount::Some(count)) if has_next => {
-            skip_steps(cx, (*count).into());
+            play_steps(cx, (*count).into());
         }
-        ScriptCommand::Step(StepCount::All) if has_next => skip_steps(cx, u64::MAX),
+        ScriptCommand::Step(StepCount::All) if has_next => play_steps(cx, u64::MAX),
         ScriptCommand::Step(_) if is_main => {
             cx.notify(cx.showing().end(), Severity::Plain);
         }
@@ -144,7 +146,7 @@ fn finish_on_branch(cx: &mut Context, pending: &Pending, output: ScriptResult) {
     let command = &pending.command;
     let title = command.to_string();
     let sets_in_motion = !command.is_read_only() && !is_preparation(command, cx.has_real_time());
-    let output = match output {
+    let output = match confirmed(command, output) {
         Ok(lines) if sets_in_motion && !cx.view().conditions.paused => lines,
         other => return cx.show_result(title, other),
     };
@@ -164,6 +166,7 @@ fn finish_on_branch(cx: &mut Context, pending: &Pending, output: ScriptResult) {
             goal: None,
             delayed: *command == ScriptCommand::Step(StepCount::All) || !cx.has_real_time(),
             deadline: None,
+            last: None,
         },
     );
 }

@@ -74,6 +74,13 @@ fn check_place(cx: &Context, action: &Action) -> Result<(), String> {
         // The cluster behind the lessons has a say too.
         Action::Reset if !cx.kind.is_course() => check_reset(cx),
         Action::Course(action) => check_in_course(cx, action),
+        // A script may name a replica that a later line adds. At a prompt, it is a mistake.
+        Action::Cluster(ScriptCommand::Break(query)) => {
+            query.replicas().try_for_each(|replica| cx.view().check_replica(replica))
+        }
+        Action::Cluster(ScriptCommand::Hold(rule)) => {
+            rule.replicas().try_for_each(|replica| cx.view().check_replica(replica))
+        }
         _ => Ok(()),
     }
 }

@@ -1,5 +1,6 @@
 //! Follows the live cluster: the outputs of its commands, its outages, and the test that it has failed.
 
+use crate::model::actions::confirming::confirmed;
 use crate::model::actions::reports::on_report;
 use crate::model::actions::reports::take_pending;
 use crate::model::actions::run_until::check_until;
@@ -58,6 +59,8 @@ fn on_live_output(cx: &mut Context, request: u64, output: ScriptResult) {
         cx.derived.timers.follow_step(cx.timeline.view());
     }
     if !continue_until(cx, request, &output) {
+        let output =
+            if pending.is_of_monitor { output } else { confirmed(&pending.command, output) };
         cx.show_result(pending.command.to_string(), output);
     }
 }

@@ -4,7 +4,7 @@ use crate::command::pane_key::Movement;
 use crate::model::context::questions::{QuestionSelection, SelectedSubject};
 use crate::model::context::{Context, Navigation, Severity};
 use epaxos_analysis::explain::answer::Answer;
-use epaxos_analysis::explain::explain;
+use epaxos_analysis::explain::explain_with_times;
 use epaxos_analysis::explain::question::{About, Question};
 
 impl Context {
@@ -34,13 +34,14 @@ impl Context {
     pub fn answer(&self) -> Option<(usize, usize, Answer)> {
         let questions = self.suggested_questions();
         let question = questions.get(self.questions.question)?;
-        Some((self.questions.question, questions.len(), explain(self.view(), question)))
+        Some((self.questions.question, questions.len(), explain_with_times(self.view(), question)))
     }
 
     /// Returns the question and its answer as text.
     pub fn answer_text(&self) -> Option<String> {
         let (.., answer) = self.answer()?;
-        Some(format!("{} {}", answer.question, answer.paragraph()))
+        let has_table = !answer.facts.is_empty();
+        Some(answer.lines().join(if has_table { "\n" } else { " " }))
     }
 }
 
@@ -57,12 +58,26 @@ pub(crate) fn sync_questions(cx: &mut Context) {
 }
 
 /// Shows the answer to a typed question.
-pub(crate) fn show_question(cx: &mut Context, question: Question) {
+fn show_question(cx: &mut Context, question: Question) {
     sync_questions(cx);
     cx.questions.typed = Some(question);
     cx.questions.question = 0;
     cx.questions.clause = 0;
     cx.navigate(Navigation::Answer);
+}
+
+/// Answers a question of the user, on the screen or as lines.
+pub(crate) fn ask(cx: &mut Context, question: Question) {
+    if !cx.front_end().has_screen() {
+        let lines = explain_with_times(cx.view(), &question).lines();
+        return cx.show_result(format!("why {question}"), Ok(lines));
+    }
+    if let Some(&id) = question.instances().first()
+        && cx.view().best_known(id).is_some()
+    {
+        cx.selection.select_for_answer(Some(id));
+    }
+    show_question(cx, question);
 }
 
 /// Moves to another clause, or to another question.

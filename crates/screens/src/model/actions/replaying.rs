@@ -7,7 +7,9 @@ use crate::model::actions::jobs::keep_job;
 use crate::model::actions::reports::follow_replay;
 use crate::model::actions::timeline::go_to;
 use crate::model::actions::timeline::go_to_and_report;
+use crate::model::actions::timeline::report_position;
 use crate::model::actions::timeline::show_replay;
+use crate::model::actions::timeline::skip_steps;
 use crate::model::context::Context;
 use crate::model::context::Severity;
 use crate::model::context::jobs::AfterSeek;
@@ -23,6 +25,7 @@ use epaxos_core::timeline::what_if::WhatIf;
 use epaxos_observe::control::free_run;
 use epaxos_observe::control::free_run::FREE_RUN_MAX;
 use epaxos_observe::control::stepwise::{Stepwise, deliver_with_faults};
+use epaxos_observe::network::conditions::NetworkConditions;
 
 /// The result of one slice.
 enum AdvanceResult {
@@ -77,6 +80,24 @@ pub(super) fn continue_what_if(cx: &mut Context, mut what_if: Box<WhatIf>) -> Re
     Ok(())
 }
 
+/// Shows the next recorded steps at once, up to a breakpoint.
+pub(super) fn play_steps(cx: &mut Context, count: u64) {
+    if count == 1 || cx.breakpoints().is_empty() {
+        return skip_steps(cx, count);
+    }
+    let last = cx.timeline.position().1.saturating_add(count).min(cx.timeline.branch().len());
+    let advance = BranchAdvance {
+        title: "step".to_owned(),
+        output: Vec::new(),
+        answered_before: cx.feedback.answered,
+        goal: None,
+        delayed: true,
+        deadline: None,
+        last: Some(last),
+    };
+    continue_advance(cx, advance);
+}
+
 /// Continues a branch for one slice, and shows the result at the end.
 pub(super) fn continue_advance(cx: &mut Context, mut advance: BranchAdvance) {
     let output = match advance_slice(cx, &mut advance) {
@@ -84,6 +105,7 @@ pub(super) fn continue_advance(cx: &mut Context, mut advance: BranchAdvance) {
             return keep_job(cx, Job::Advance(advance));
         }
         Ok(AdvanceResult::Breakpoint) => return,
+        Ok(AdvanceResult::Idle) if advance.last.is_some() => return report_position(cx, Ok(())),
         Ok(AdvanceResult::Idle) => match (&advance.goal, &cx.timeline.replay) {
             (Some(goal), None) => Err(format!("{goal} was not reached before the live cluster")),
             (Some(goal), Some(replay)) => Err(replay.missed(goal)),
@@ -132,6 +154,9 @@ fn advance_slice(cx: &mut Context, advance: &mut BranchAdvance) -> Result<Advanc
 /// anything moved.
 fn advance_one(cx: &mut Context, advance: &mut BranchAdvance) -> Result<bool, String> {
     let (branch, at) = cx.timeline.position();
+    if advance.last.is_some_and(|last| at >= last) {
+        return Ok(false);
+    }
     if cx.has_next_step() {
         return go_to(cx, branch, at + 1).map(|()| true);
     }
@@ -141,7 +166,19 @@ fn advance_one(cx: &mut Context, advance: &mut BranchAdvance) -> Result<bool, St
     if cx.timeline.is_protected(branch) && cx.timeline.replay.as_deref().is_some_and(goes_on) {
         begin_branch(cx, None)?;
     }
+    let is_open = !cx.timeline.change_starts_branch();
     let Some(replay) = &mut cx.timeline.replay else { return Ok(false) };
+    let view = replay.cluster.view();
+    // The goal may need time to pass, and the end pauses the branch again.
+    if advance.goal.is_some()
+        && is_open
+        && view.conditions.paused
+        && !replay.can_move()
+        && view.can_move()
+    {
+        let running = NetworkConditions { paused: false, ..view.conditions.clone() };
+        replay.cluster.set_conditions(running)?;
+    }
     let paused = replay.cluster.view().conditions.paused;
     let advanced = if advance.goal.is_some() && !paused {
         let deadline = advance.deadline.unwrap_or_else(|| free_run::deadline(&replay.cluster));

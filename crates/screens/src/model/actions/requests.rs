@@ -21,7 +21,9 @@ pub(super) fn order_of(cx: &Context, command: ScriptCommand) -> Order {
 /// Sends a command to the live cluster, as a script would, also while a replay is shown. Returns the number of the
 /// request.
 pub(crate) fn request_live(cx: &mut Context, command: ScriptCommand) -> Option<u64> {
-    send_request(cx, Origin::Live, Order::Command(command))
+    let id = send_request(cx, Origin::Live, Order::Command(command))?;
+    cx.timeline.live.as_mut()?.requests.pending.get_mut(&id)?.is_of_monitor = true;
+    Some(id)
 }
 
 /// Sends a request that awaits an output. Returns its number, unless the cluster does not exist.

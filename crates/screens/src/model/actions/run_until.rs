@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::model::actions::confirming::as_text;
 use crate::model::actions::consent::has_consent_to;
 use crate::model::actions::jobs::end_until;
 use crate::model::actions::playback::mark_step_start;
@@ -15,7 +16,6 @@ use crate::model::context::{Context, Severity};
 use epaxos_core::script::command::{ScriptCommand, StepCount};
 use epaxos_core::timeline::goal::Goal;
 use epaxos_observe::control::request::ScriptResult;
-use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::text::time::time_word;
 
 /// Executes `until`.
@@ -35,6 +35,7 @@ pub(crate) fn execute_until(cx: &mut Context, goal: Goal) {
                 goal: Some(goal),
                 delayed: true,
                 deadline: None,
+                last: None,
             },
         );
         return;
@@ -56,7 +57,7 @@ fn start_until(cx: &mut Context, goal: Goal) {
         unbreak = is_own.then(|| ScriptCommand::Unbreak(query.clone()));
         request_live(cx, ScriptCommand::Break(query));
     }
-    cx.notify(format!("running until {goal}"), Severity::Plain);
+    cx.notify(format!("running until {goal}{}", as_text(goal.texts())), Severity::Plain);
     mark_step_start(cx, &ScriptCommand::Step(StepCount::All));
     // A breakpoint stops the cluster at the exact entry. Without one, the screen checks after each step.
     let count = if goal.is_breakpoint() { StepCount::All } else { StepCount::Some(1) };
@@ -70,15 +71,13 @@ fn start_until(cx: &mut Context, goal: Goal) {
         violations: cx.checks().violations().len(),
         step,
         idle_at: None,
+        has_resumed: false,
     }));
 }
 
 /// Ends a run that has taken too long for a front end in which nobody can cancel it.
 pub(crate) fn give_up_goal(cx: &mut Context, waited: Duration) {
-    let Some(until) = cx.jobs.until() else { return };
-    let message = format!("{} was not reached within {}", until.goal, time_word(waited));
-    end_until(cx);
-    cx.notify(message, Severity::Bad);
+    give_up(cx, &format!(" within {}", time_word(waited)));
 }
 
 /// Checks the new log entries of the live cluster for the goal.
@@ -121,7 +120,7 @@ pub(super) fn continue_until(cx: &mut Context, request: u64, output: &ScriptResu
         return false;
     };
     until.step = None;
-    let (goal, stepped) = (until.goal.clone(), !until.goal.is_breakpoint() && output.is_ok());
+    let stepped = !until.goal.is_breakpoint() && output.is_ok();
     check_until(cx);
     if cx.jobs.until().is_none() {
         return false;
@@ -131,12 +130,33 @@ pub(super) fn continue_until(cx: &mut Context, request: u64, output: &ScriptResu
         if let Some(until) = cx.jobs.until_mut() {
             until.step = step;
         }
+    } else if may_move(cx) && !cx.view().config.external {
+        // The goal may need time to pass: for the load, a delay or a timer.
+        request_live(cx, ScriptCommand::Run);
+        if let Some(until) = cx.jobs.until_mut() {
+            until.has_resumed = true;
+        }
     } else {
-        end_until(cx);
-        let message = format!("{goal} was not reached, and no message is left to deliver");
-        cx.notify(message, Severity::Bad);
+        give_up(cx, ", and no message is left to deliver");
     }
     true
+}
+
+/// Whether the live cluster may take a step without the user. An attached one has clients of its own.
+fn may_move(cx: &Context) -> bool {
+    cx.timeline.live_or_shown().view.can_move() || cx.kind.is_attached()
+}
+
+/// Ends the run without its goal, and leaves the cluster as it was.
+fn give_up(cx: &mut Context, reason: &str) {
+    let Some(RunUntil { goal, has_resumed, .. }) = cx.jobs.until().cloned() else { return };
+    let earlier = goal.already(&cx.timeline.live_or_shown().view).filter(|_| goal.is_event());
+    let earlier = earlier.map(|at| format!("; the last match was #{at}")).unwrap_or_default();
+    end_until(cx);
+    if has_resumed {
+        request_live(cx, ScriptCommand::Pause);
+    }
+    cx.notify(format!("{goal} was not reached{reason}{earlier}"), Severity::Bad);
 }
 
 /// Ends the run if the cluster is idle without reaching the goal: no message can move, no timer,
@@ -144,17 +164,11 @@ pub(super) fn continue_until(cx: &mut Context, request: u64, output: &ScriptResu
 pub(crate) fn check_until_idle(cx: &mut Context) {
     let Some(until) = cx.jobs.until() else { return };
     let view = &cx.timeline.live_or_shown().view;
-    let held_by_rule = |held: Option<HeldBy>| held == Some(HeldBy::Rule);
-    let can_move = view.in_flight.iter().any(|flight| !held_by_rule(flight.held))
-        || view.replicas.iter().any(|replica| replica.up && replica.timer.is_some())
-        || view.load.is_some();
-    let is_idle = !view.conditions.paused && !can_move && cx.timeline.is_idle();
+    let is_idle = !view.conditions.paused && !may_move(cx) && cx.timeline.is_idle();
     let idle_at = is_idle.then(|| view.log.len());
-    let goal = (idle_at.is_some() && until.idle_at == idle_at).then(|| until.goal.to_string());
-    if let Some(until) = cx.jobs.until_mut() {
+    if idle_at.is_some() && until.idle_at == idle_at {
+        give_up(cx, ", and the cluster is idle");
+    } else if let Some(until) = cx.jobs.until_mut() {
         until.idle_at = idle_at;
     }
-    let Some(goal) = goal else { return };
-    end_until(cx);
-    cx.notify(format!("{goal} was not reached, and the cluster is idle"), Severity::Bad);
 }

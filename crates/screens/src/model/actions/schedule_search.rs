@@ -1,6 +1,7 @@
 //! Searches for a schedule from the displayed position.
 
 use crate::command::action::Action;
+use crate::model::actions::confirming::as_text;
 use crate::model::actions::jobs::seek_first;
 use crate::model::actions::jobs::start_task;
 use crate::model::actions::timeline::go_to;
@@ -37,7 +38,7 @@ pub(crate) fn start_search(cx: &mut Context, goal: Goal) -> Result<(), String> {
     if seek_first(cx, branch, at, Action::Find(goal.clone())) {
         return Ok(());
     }
-    let as_text = as_text(&goal);
+    let as_text = as_text(goal.texts());
     cx.notify(with_advice(format!("searching for {goal}{as_text}"), &goal), Severity::Plain);
     let cluster = cx.timeline.run_tree.at(branch, at).map_err(|error| error.to_string())?;
     let work = Work::Search(Box::new(ScheduleSearch::new(&cluster, goal.clone())));
@@ -85,27 +86,15 @@ pub(super) fn show_search_result(cx: &mut Context, search: SearchStart, outcome:
     cx.notify(format!("{goal}: found in {steps}{how}; {opens}{violation}"), Severity::Good);
 }
 
-/// Returns a message if a run has already reached a goal.
+/// Returns a message if a run has reached a goal for good. A goal about steps waits for the next one that matches.
 pub(super) fn already_met(goal: &Goal, view: &View, checks: &Checks) -> Option<String> {
     let at = match checks.violations().first() {
+        _ if goal.is_event() => return None,
         None if goal.violation => return None,
         Some(violation) if goal.is_violation() => violation.at.saturating_sub(1),
         _ => goal.already(view)?,
     };
-    // Only a goal about events can be reached again. An instance never returns to an earlier phase.
-    let advice = goal
-        .is_breakpoint()
-        .then(|| format!("; to search from here, add since=#{}", view.log.len()));
-    Some(format!("{goal}: already true at #{at}{}", advice.unwrap_or_default()))
-}
-
-/// Explains which words of the goal are searched as text, because they have no other meaning.
-fn as_text(goal: &Goal) -> String {
-    let words: Vec<String> = goal.words.iter().map(|word| format!("\"{word}\"")).collect();
-    match words.as_slice() {
-        [] => String::new(),
-        words => format!(", with {} in the lines of the trace", words.join(" and ")),
-    }
+    Some(format!("{goal}: already true at #{at}"))
 }
 
 fn with_advice(message: String, goal: &Goal) -> String {

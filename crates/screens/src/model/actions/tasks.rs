@@ -42,6 +42,11 @@ pub(crate) fn start_export(cx: &mut Context, target: Export, diagram: DiagramPar
             let view = cx.view().clone();
             Work::export(move || file(Ok(space_time::picture(&view, &diagram))))
         }
+        ExportFormat::View(Format::Trace) => {
+            let view = cx.view().clone();
+            let filter = cx.trace_filter.clone();
+            Work::export(move || file(Ok(export::trace::text(&view, &filter))))
+        }
         ExportFormat::View(format) => {
             let view = cx.view().clone();
             Work::export(move || file(Ok(export::export(format, &view))))

@@ -1,6 +1,8 @@
 //! Time travel. The monitor replays the run in a simulated cluster and shows the
 //! replay. Meanwhile, the live cluster continues or stays paused. Commands act on the replay.
 
+use crate::model::actions::breakpoints::bring_breakpoints;
+use crate::model::actions::breakpoints::set_breakpoints;
 use crate::model::actions::jobs::cancel_search;
 use crate::model::actions::jobs::start_seek;
 use crate::model::actions::jobs::stop_replay;
@@ -88,8 +90,16 @@ pub(super) fn jump(cx: &mut Context, branch: BranchId, at: u64) -> Result<(), St
 }
 
 /// Shows a simulated cluster at a position.
-pub(crate) fn show_replay(cx: &mut Context, branch: BranchId, at: u64, cluster: SimulatedCluster) {
+pub(crate) fn show_replay(
+    cx: &mut Context,
+    branch: BranchId,
+    at: u64,
+    mut cluster: SimulatedCluster,
+) {
     stop_replay(cx);
+    if !cx.kind.is_course() {
+        set_breakpoints(&mut cluster, cx.breakpoints());
+    }
     if cx.showing().is_live() {
         let last_hit = cx.view().breakpoint_hit.clone();
         cx.timeline.covered = Some(Covered { selection: cx.selection.clone(), last_hit });
@@ -101,6 +111,8 @@ pub(crate) fn show_replay(cx: &mut Context, branch: BranchId, at: u64, cluster: 
 
 /// Replays the next step of the displayed branch.
 fn replay_next_step(cx: &mut Context) -> Result<(), String> {
+    let breakpoints = cx.breakpoints();
+    let last_hit = cx.view().breakpoint_hit.clone();
     let Some(replay) = &mut cx.timeline.replay else { return Ok(()) };
     let run_tree = &cx.timeline.run_tree;
     let result = run_tree.replay_step(replay.branch, replay.at, &mut replay.cluster);
@@ -108,6 +120,9 @@ fn replay_next_step(cx: &mut Context) -> Result<(), String> {
     replay.at += 1;
     // Settings that the user changed after this step belong to the same position.
     cx.timeline.run_tree.apply_settings(replay.branch, replay.at, &mut replay.cluster);
+    if !cx.kind.is_course() {
+        set_breakpoints(&mut replay.cluster, breakpoints.clone());
+    }
     replay.cluster.take_answers();
     // No event has the recorded marks.
     let series = replay.cluster.view().series.clone();
@@ -115,6 +130,14 @@ fn replay_next_step(cx: &mut Context) -> Result<(), String> {
     cx.timeline.shown_mut().view.series = series;
     cx.timeline.last_step_start = cx.view().log.len().checked_sub(1);
     cx.playback.on &= cx.ahead() == Ahead::RecordedSteps;
+    // The recorded settings may have replaced or disarmed the breakpoints just before the step.
+    let view = &mut cx.timeline.shown_mut().view;
+    let hit = view.log.iter().next_back().and_then(|entry| view.first_match(&breakpoints, entry));
+    view.breakpoint_hit = hit.clone().or(last_hit);
+    cx.timeline.stopped = None;
+    if hit.is_some() {
+        report_breakpoint(cx);
+    }
     Ok(())
 }
 
@@ -122,8 +145,10 @@ fn replay_next_step(cx: &mut Context) -> Result<(), String> {
 pub(super) fn show_live(cx: &mut Context) {
     stop_replay(cx);
     let Some(live) = cx.timeline.covered.take() else { return };
+    let breakpoints = cx.breakpoints();
     cx.timeline.leave_replay(cx.is_at_open_end());
     after_switch(cx);
+    bring_breakpoints(cx, &breakpoints);
     // The observer and the target are choices of the user, not positions.
     let Selection { observer, target, .. } = cx.selection;
     cx.selection = live.selection;
@@ -203,6 +228,10 @@ pub(crate) fn report_position(cx: &mut Context, result: Result<(), String>) {
         return;
     }
     let (_, at) = cx.timeline.position();
+    // The user has just heard why it has stopped here.
+    if cx.timeline.stopped.as_ref().is_some_and(|hit| hit.entry + 1 == at) {
+        return;
+    }
     let sentence = at.checked_sub(1).and_then(|last| cx.view().log.get(last));
     let sentence = sentence.map(|entry| epaxos_analysis::explain::sentence(cx.view(), entry));
     let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());

@@ -5,9 +5,10 @@ use crate::command::help;
 use crate::command::line::Line;
 use crate::command::row::Row;
 use crate::model::actions::checking::Obstacle;
-use crate::model::actions::questions::show_question;
+use crate::model::actions::questions::ask;
 use crate::model::actions::submitting::submit;
 use crate::model::context::{Context, Navigation, Severity};
+use epaxos_analysis::explain::check_instances;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_protocol::terms::id::ReplicaId;
 
@@ -15,14 +16,12 @@ use epaxos_protocol::terms::id::ReplicaId;
 pub(crate) fn execute_script(cx: &mut Context, command: ScriptCommand) -> Result<(), String> {
     cx.feedback.clear_message();
     match command {
-        // Without a screen, the cluster prints the answer.
-        ScriptCommand::Inspect(Inspection::Why(question)) if cx.front_end().has_screen() => {
-            if let Some(&id) = question.instances().first()
-                && cx.view().best_known(id).is_some()
-            {
-                cx.selection.select_for_answer(Some(id));
+        ScriptCommand::Inspect(Inspection::Why(question)) => {
+            // A program must be able to tell a mistake from an answer.
+            if !cx.front_end().has_screen() {
+                check_instances(cx.view(), &question)?;
             }
-            show_question(cx, question);
+            ask(cx, question);
         }
         // The help includes the commands of the monitor, which the cluster does not know.
         ScriptCommand::Inspect(Inspection::Help(name)) => show_help(cx, &name.unwrap_or_default())?,

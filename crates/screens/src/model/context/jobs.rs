@@ -164,4 +164,6 @@ pub(crate) struct BranchAdvance {
     pub delayed: bool,
     /// The end of the free run to the goal, up to which timers fire. Set at the first step.
     pub deadline: Option<Time>,
+    /// The position at which it ends, if it only shows recorded steps.
+    pub last: Option<u64>,
 }

@@ -56,6 +56,8 @@ pub(crate) struct Pending {
     pub addressees: Addressees,
     /// The time on the axis of the charts when it was sent.
     pub sent_at: Duration,
+    /// Whether the monitor has sent it for a purpose of its own.
+    pub is_of_monitor: bool,
     progress: Progress,
     is_cancelled: bool,
 }
@@ -91,6 +93,7 @@ impl PendingCommands {
             self.latest = Some((number, None));
         }
         let pending = Pending {
+            is_of_monitor: false,
             addressees: Addressees::of(&command, target, view),
             command,
             sent_at: view.series.present(),

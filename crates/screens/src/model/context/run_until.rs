@@ -21,4 +21,6 @@ pub(crate) struct RunUntil {
     pub(crate) step: Option<u64>,
     /// The length of the log at the last tick, if the cluster was idle then.
     pub(crate) idle_at: Option<u64>,
+    /// Whether it has ended a pause of the user.
+    pub(crate) has_resumed: bool,
 }

@@ -8,6 +8,7 @@ use ratatui::text::Span;
 
 use crate::cells::text;
 use crate::cells::theme::Theme;
+pub(crate) use epaxos_observe::text::time::short_time;
 
 /// The columns to the left of a chart.
 pub(crate) const LABELS: u16 = 6;
@@ -94,16 +95,6 @@ fn round_up(value: u64) -> u64 {
     let unit = 10_u64.pow(value.max(1).ilog10());
     let rounds = [1, 2, 3, 4, 6, 8, 10].map(|factor| unit.saturating_mul(factor));
     rounds.into_iter().find(|round| *round >= value).unwrap_or(value)
-}
-
-/// Formats microseconds with two or three digits.
-pub(crate) fn short_time(micros: u64) -> String {
-    match micros {
-        0 => "0".to_owned(),
-        10_000..1_000_000 => format!("{}ms", micros / 1_000),
-        10_000_000.. => format!("{}s", micros / 1_000_000),
-        _ => text::micros(micros),
-    }
 }
 
 pub(crate) fn micros(time: Duration) -> u64 {

@@ -74,7 +74,7 @@ fn the_first_line_names_each_obstacle() {
         ("partition R0 R1; put x 1", "for R0.0 (no majority) why R0.0"),
         ("hold kind=PreAccept; put x 1", "for R0.0 (a hold rule) why R0.0"),
         ("delay 3s; put x 1", "for R0.0 (late messages) why R0.0"),
-        ("loss 100; put x 1", "for R0.0 (missing replies) why R0.0"),
+        ("loss 100; put x 1", "for R0.0 (lost PreAccept) why R0.0"),
         ("pause; put x 1 @R1; step; crash R1; run; put x 2 @R2", "for R1.0 (R1 is down) why R1.0"),
         (
             "pause; put x 1 @R1; step; partition R1; run; put x 2 @R2; crash R1; restart R1",
@@ -94,6 +94,8 @@ fn the_first_line_names_each_obstacle() {
         let line = first_line(&viewer.user);
         assert!(line.contains("0 answers/s 1 waiting up to 2."), "{lines}\n{}", viewer.user.text());
         assert!(line.contains(expected), "{lines}\n{}", viewer.user.text());
+        viewer.enter("pause");
+        assert!(first_line(&viewer.user).contains(expected), "{lines}\n{}", viewer.user.text());
     }
 }
 

@@ -1,0 +1,47 @@
+//! Breakpoints belong to the user, and not to a position of the run. They come along into the past, into branches, and
+//! back to the live cluster. Only a lesson has those of its script.
+
+use crate::model::actions::requests::request_live;
+use crate::model::context::Context;
+use epaxos_core::Cluster;
+use epaxos_core::script::command::ScriptCommand;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::query::Query;
+
+impl Context {
+    /// Returns the user's breakpoints, without that of a running `until`.
+    pub(super) fn breakpoints(&self) -> Vec<Query> {
+        if self.kind.is_course() {
+            return Vec::new();
+        }
+        let of_until = self.jobs.until().and_then(|until| until.unbreak.as_ref());
+        let is_of_user =
+            |at: &&Query| !matches!(of_until, Some(ScriptCommand::Unbreak(own)) if own == *at);
+        self.view().conditions.breakpoints.iter().filter(is_of_user).cloned().collect()
+    }
+}
+
+/// Replaces the breakpoints that a replay has from its recorded steps.
+pub(super) fn set_breakpoints(cluster: &mut SimulatedCluster, breakpoints: Vec<Query>) {
+    let conditions = &cluster.view().conditions;
+    if conditions.breakpoints != breakpoints {
+        let conditions = NetworkConditions { breakpoints, ..conditions.clone() };
+        cluster.set_conditions(conditions).expect("a simulated cluster accepts all");
+    }
+}
+
+/// Gives the displayed live cluster the breakpoints that the user had in a replay.
+pub(super) fn bring_breakpoints(cx: &mut Context, wanted: &[Query]) {
+    // Those of a cluster in other processes stop other people's clients too.
+    if cx.is_elsewhere() {
+        return;
+    }
+    let present = cx.breakpoints();
+    for surplus in present.iter().filter(|at| !wanted.contains(at)) {
+        request_live(cx, ScriptCommand::Unbreak(surplus.clone()));
+    }
+    for missing in wanted.iter().filter(|at| !present.contains(at)) {
+        request_live(cx, ScriptCommand::Break(missing.clone()));
+    }
+}
