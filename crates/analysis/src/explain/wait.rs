@@ -29,7 +29,7 @@ pub(super) fn clause(cause: WaitCause, lasts: bool) -> String {
         WaitCause::HoldRule(kind) => format!("a rule {} its {kind}", tense("holds", "held")),
         WaitCause::Recovery(id) => format!("{id} {} it", tense("recovers", "recovered")),
         WaitCause::Lost { kind, to, .. } => format!("its {kind} to {to} was lost"),
-        WaitCause::MissingReplies => "replies are missing".to_owned(),
+        WaitCause::MissingReplies => format!("replies {} missing", tense("are", "were")),
         WaitCause::Paused => "the cluster is paused".to_owned(),
         WaitCause::Travel(MessageKind::Commit) => format!("its Commit {is} on its way"),
         WaitCause::Travel(_) => format!("its messages {} on their way", tense("are", "were")),

@@ -60,7 +60,8 @@ impl<'a> Awaited<'a> {
             first.is_some_and(|first| *first < self.view.log.truncated())
         });
         for (end, cause) in &mut periods {
-            if has_gaps && *end != PRESENT && matches!(cause, WaitCause::Travel(_)) {
+            let is_by_default = matches!(cause, WaitCause::Travel(_) | WaitCause::MissingReplies);
+            if has_gaps && *end != PRESENT && is_by_default {
                 *cause = WaitCause::Unknown;
             }
         }
@@ -153,19 +154,17 @@ impl<'a> Awaited<'a> {
         has_failed: bool,
     ) -> Option<WaitCause> {
         let recovery = recoverer.filter(|it| *it != self.id.replica).map(WaitCause::Recovery);
+        let missing = || self.last_loss(&round).unwrap_or(WaitCause::MissingReplies);
         if round.end != PRESENT {
             let entries = self.replicas().flat_map(|at| self.entries(at));
             let sent = entries.filter(|entry| round.contains(&entry.id)).flat_map(Entry::sent);
             let held = self.held_during(&round, sent.filter(|it| serves_decision(it)));
-            return held.or(recovery).or_else(|| self.last_loss(&round).filter(|_| has_failed));
+            return held.or(recovery).or_else(|| has_failed.then(missing));
         }
         let matters = |it: &Envelope| serves_decision(it) && self.is_available(it.to, PRESENT);
         match self.cause_in_flight(matters) {
             held @ Some(WaitCause::HoldRule(_)) => held,
-            moving => {
-                let missing = || self.last_loss(&round).unwrap_or(WaitCause::MissingReplies);
-                Some(recovery.or(moving).unwrap_or_else(missing))
-            }
+            moving => Some(recovery.or(moving).unwrap_or_else(missing)),
         }
     }
 

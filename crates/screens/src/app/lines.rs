@@ -10,6 +10,7 @@ use crate::command::line::Line;
 use crate::model::actions::lesson_step::finish_film;
 use crate::widgets::overlay::Overlay;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
+use epaxos_core::script::typed::is_step_number;
 
 impl App {
     /// Executes the line at the prompt, or shows why it is refused.
@@ -28,6 +29,8 @@ impl App {
             let lines = mem::take(&mut self.waiting_lines);
             self.execute_lines(lines);
         }
+        // In a file this is a comment. Nobody types one at a prompt.
+        let text = if is_step_number(text.trim()) { format!("why {}", text.trim()) } else { text };
         let result = self.monitor.parse(&text).and_then(|line| {
             let Some(line) = line else { return Ok(()) };
             self.guard.check(&line, &self.monitor.context)?;

@@ -148,7 +148,7 @@ fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String
         ReplayInput::Crash | ReplayInput::Panic(_) | ReplayInput::Failed(_) => "crash",
         ReplayInput::Restart => "restart",
         ReplayInput::Reconnect(_) => "reconnect",
-        ReplayInput::Unreachable(_) => "unreachable",
+        ReplayInput::Unreachable(peers) => return Some(format!("{replica} cannot reach {peers}")),
         ReplayInput::Wipe(_) => "wipe",
         ReplayInput::Change(_) => "change",
         ReplayInput::Load(_) => "load",

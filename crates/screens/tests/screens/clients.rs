@@ -164,3 +164,18 @@ fn under_a_load_the_dashboard_names_the_list() {
     viewer.watch(1);
     assert_shows(&viewer.user, &["for the slowest requests, type clients"]);
 }
+
+#[test]
+fn the_number_of_a_step_asks_about_it() {
+    let mut user = after_a_lost_commit();
+    go(&mut user, "#8");
+    assert_shows(&user, &["What happened at #8?"]);
+}
+
+#[test]
+fn the_player_names_the_replica_that_is_out_of_reach() {
+    let mut user = person(ScriptedCluster::new(5));
+    user.resize(120, 40);
+    go(&mut user, "unreachable R4 R1");
+    assert_shows(&user, &["[#0 R4 cannot reach {R1}]"]);
+}
