@@ -120,6 +120,8 @@ impl MessageChoice {
 #[derive(Clone, Debug, Default)]
 pub struct ScriptWriter {
     lines: Vec<String>,
+    /// Whether the run has steps that a script cannot cause.
+    has_gap: bool,
 }
 
 impl ScriptWriter {
@@ -131,6 +133,17 @@ impl ScriptWriter {
     /// Adds a comment.
     pub fn remark(&mut self, remark: &str) {
         self.lines.extend(remark.lines().map(|line| format!("# {line}")));
+    }
+
+    /// Explains that steps of the run are missing here.
+    pub(crate) fn gap(&mut self, remark: &str) {
+        self.has_gap = true;
+        self.remark(remark);
+    }
+
+    /// Whether the script repeats the whole run.
+    pub(crate) fn is_whole(&self) -> bool {
+        !self.has_gap
     }
 
     /// Adds a command.

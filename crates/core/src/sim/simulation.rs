@@ -432,7 +432,17 @@ impl<'a> Simulation<'a> {
         }
     }
 
+    /// Sets the clock for the next step of a replica, also in the script. Whether a step asks for a decision depends on
+    /// its time.
+    fn begin_step(&mut self, id: ReplicaId, time: Time) {
+        if time > self.clocks[id.index()] {
+            self.write_command(format_args!("clock {id} {}us", time.0));
+            self.set_clock(id, time);
+        }
+    }
+
     fn propose(&mut self, at: ReplicaId, proposals: Vec<ProposedOperation>) -> Checked {
+        self.begin_step(at, self.now);
         if let Some(script) = &mut self.script {
             script.propose(at, &proposals);
         }
@@ -464,10 +474,8 @@ impl<'a> Simulation<'a> {
 
     fn deliver(&mut self, index: usize) -> Checked {
         let Envelope { id, to, .. } = self.flights[index];
-        if let Some(arrival) = self.arrivals.remove(&id).filter(|_| !self.after_faults) {
-            self.write_command(format_args!("clock {to} {}us", arrival.0));
-            self.set_clock(to, arrival);
-        }
+        let arrival = self.arrivals.remove(&id).filter(|_| !self.after_faults);
+        self.begin_step(to, arrival.unwrap_or_default().max(self.now));
         self.write_command(format_args!("deliver {id}"));
         let envelope = self.flights.remove(index);
         let instance = envelope.message.instance();
@@ -509,10 +517,14 @@ impl<'a> Simulation<'a> {
     }
 
     fn wake(&mut self, id: ReplicaId) -> Checked {
+        let due = self.host(id).due().expect("the replica has a timer");
+        // The command wake sets the clock up to the timer by itself.
+        if self.now > due {
+            self.begin_step(id, self.now);
+        }
         self.write_command(format_args!("wake {id}"));
         self.coverage[Counter::Timers] += 1;
-        let due = self.host(id).due().expect("the replica has a timer");
-        let now = self.set_clock(id, due.max(self.now));
+        let now = self.set_clock(id, due);
         self.call(id, |node| node.wake(now))?;
         self.end_action(id)
     }
@@ -537,6 +549,7 @@ impl<'a> Simulation<'a> {
     }
 
     fn restart(&mut self, id: ReplicaId) -> Checked {
+        self.begin_step(id, self.now);
         self.write_command(format_args!("restart {id}"));
         self.coverage[Counter::Restarts] += 1;
         self.upgrade(id);
@@ -548,6 +561,7 @@ impl<'a> Simulation<'a> {
     }
 
     fn set_unreachable(&mut self, id: ReplicaId, peers: ReplicaSet) -> Checked {
+        self.begin_step(id, self.now);
         self.write_command(ScriptCommand::Unreachable {
             replica: id,
             peers: peers.iter().collect(),

@@ -20,6 +20,7 @@ use crate::script::session::Session;
 use crate::sim::cluster::SimulatedCluster;
 use crate::sim::plan::Plan;
 use crate::sim::replicas::Replicas;
+use crate::sim::schedule::ScriptWriter;
 use crate::sim::schedule::{MessageChoice, ScheduledAction};
 use crate::sim::shrink::{fewest, shrink};
 use crate::sim::simulation;
@@ -288,7 +289,9 @@ impl ScheduleSearch {
         let run = shrink(&plan, &run.actions, &finding, || true);
         let finding = run.finding.unwrap_or(finding);
         let wrong = format!("{}: {}", finding.property, finding.sentence);
-        let steps = steps_of(config, &run.script?.to_string());
+        // The user must get a branch that shows the violation.
+        let script = run.script.filter(ScriptWriter::is_whole)?;
+        let steps = steps_of(config, &script.to_string());
         Some(SearchOutcome::Run { steps, shortest: None, wrong: Some(wrong) })
     }
 

@@ -80,6 +80,7 @@ impl Simulation<'_> {
         let PlannedChange { wipes, request } =
             self.plan_change(at, change).expect("it is admitted");
         wipes.into_iter().try_for_each(|(id, _)| self.wipe(id))?;
+        self.begin_step(at, self.now);
         match change {
             MemberChange::Resize(size) => self.write_command(format_args!("resize {size} @{at}")),
             MemberChange::Replace(ids) => {

@@ -56,7 +56,7 @@ impl Simulation<'_> {
         self.script = script;
         served.inspect_err(|_| self.write_faults(&faults))?;
         if let Some(script) = &mut self.script {
-            script.remark(
+            script.gap(
                 "Here the run has lasting faults and unattended replicas, which a script cannot cause.\n\
                  The rest of this script may miss the violation. The seed reproduces it.",
             );
@@ -70,7 +70,7 @@ impl Simulation<'_> {
         for (from, receivers) in ReplicaId::all(REPLICAS_MAX).zip(faults.cut) {
             receivers.iter().for_each(|to| script.command(format_args!("cut {from} {to}")));
         }
-        script.remark(
+        script.gap(
             "This script ends before the violation. The rest needs unattended replicas and their\n\
              exact timers, which a script cannot cause. Only the seed reproduces it.",
         );
