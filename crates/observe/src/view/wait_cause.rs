@@ -175,7 +175,8 @@ impl<'a> Awaited<'a> {
             round.contains(&entry.id) && is_sent_in_it && serves_decision(lost)
         };
         let (entry, lost) = self.losses().rev().find(is_of_round)?;
-        Some(if self.is_available(lost.to, entry.id) {
+        let is_back = round.end == PRESENT && self.is_available(lost.to, PRESENT);
+        Some(if is_back || self.is_available(lost.to, entry.id) {
             WaitCause::Lost { kind: lost.message.kind(), to: lost.to, step: Some(entry.id) }
         } else {
             WaitCause::Down(lost.to)

@@ -120,6 +120,17 @@ impl ClientsPane {
         self.rows.get(self.place.selected)
     }
 
+    /// Gives long commands the room that the causes in sight leave.
+    fn widths(&self, cx: &Context, all: usize, height: usize) -> Widths {
+        let usual = Widths::of(all);
+        let seen = || self.rows.iter().skip(self.place.offset).take(height);
+        let commands = seen().map(|request| text::width(&list::cells(cx.view(), request)[0]) + 1);
+        let causes = seen().filter_map(|request| self.causes.get(&request.key()));
+        let cause = causes.map(|known| text::width(&known.text) + 1).max().unwrap_or(0);
+        let most = usual.command + usual.rest().saturating_sub(cause.max(CAUSE_MIN));
+        Widths { command: commands.max().unwrap_or(0).clamp(usual.command, most), ..usual }
+    }
+
     fn row(&self, cx: &Context, index: usize, widths: Widths) -> Line<'static> {
         let theme = cx.theme();
         let request = &self.rows[index];
@@ -256,7 +267,8 @@ impl Pane for ClientsPane {
         let title = self.filter.title(&format!("Clients, {}", self.order.name()));
         let remark = list::summary(cx.view(), self.rows.len());
         let mut rows = framed_view(frame, place, cx, [&title, &remark], self.is_held);
-        let widths = Widths::of(usize::from(rows.width));
+        let height = usize::from(rows.height.saturating_sub(HEADINGS));
+        let widths = self.widths(cx, usize::from(rows.width), height);
         let [cells @ .., cause] = TITLES;
         let heading = Line::from(widths.spans(cells, cause, theme.heading()));
         draw_lines(frame, take_top(&mut rows, HEADINGS), vec![heading]);
@@ -292,21 +304,24 @@ impl Widths {
         }
     }
 
+    /// Returns the width of the last column.
+    fn rest(self) -> usize {
+        self.all.saturating_sub(1 + self.command + self.client + INSTANCE + self.path + 2 * TIME)
+    }
+
     /// Returns a row, which begins with the place for the mark of the selection.
     fn spans(self, cells: [&str; 6], cause: &str, style: Style) -> Vec<Span<'static>> {
         let [command, client, instance, path, commit, answer] = cells;
-        let mut spans = vec![
+        vec![
             whole(" ", 1, style),
             cell(command, self.command, style),
             if self.client == 0 { Span::raw("") } else { cell(client, self.client, style) },
-            cell(instance, 9, style),
+            cell(instance, INSTANCE, style),
             cell(path, self.path, style),
-            number(commit, 7, style),
-            number(answer, 7, style),
-        ];
-        let rest = self.all.saturating_sub(spans.iter().map(Span::width).sum());
-        spans.push(Span::styled(text::left(&format!(" {cause}"), rest), style));
-        spans
+            number(commit, TIME, style),
+            number(answer, TIME, style),
+            Span::styled(text::left(&format!(" {cause}"), self.rest()), style),
+        ]
     }
 }
 
@@ -315,3 +330,10 @@ const ANSWER_SPAN: usize = 6;
 
 /// The number of rows with the titles of the columns.
 const HEADINGS: u16 = 1;
+
+/// The widths of the columns that never change.
+const INSTANCE: usize = 9;
+const TIME: usize = 7;
+
+/// The room for the heading of the causes.
+const CAUSE_MIN: usize = 6;

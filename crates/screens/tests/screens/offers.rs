@@ -133,6 +133,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "faster" if hop(after) == hop(before) => new.playback.interval() < old.playback.interval(),
         "slower" | "slow" | "type slow" => hop(after) > hop(before),
         "faster" => hop(after) < hop(before),
+        "p99" => text.contains("Clients, slowest first"),
         "stage" => new.settings.presenting,
         "leave stage" => !new.settings.presenting,
         "write" | "put x 1" => proposes("put x ") == 1 || text.contains("is down"),

@@ -11,7 +11,7 @@ use epaxos_observe::view::View;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
-use epaxos_protocol::terms::message::MessageKind;
+use epaxos_protocol::terms::message::{Envelope, MessageKind};
 use epaxos_screens::command::ids::PaneId;
 use fastrand::Rng;
 
@@ -256,7 +256,15 @@ fn check_obstacle(view: &View, id: InstanceId, obstacle: &str) {
             _ => None,
         });
     let proposer = recoveries.max().map_or(id.replica, |ballot| ballot.replica);
+    let is_of_loss = |(_, lost): (_, &Envelope)| {
+        let message = format!("{} to {}", lost.message.kind(), lost.to);
+        obstacle == format!("Its {message} was lost.")
+    };
     let is_true = match obstacle.strip_prefix(&proposer.to_string()) {
+        None if obstacle.ends_with(" was lost.") => {
+            let why_has_loss = why.contains(" was lost") || why.contains(" was dropped");
+            view.replica(proposer).up && view.losses(id).any(is_of_loss) && why_has_loss
+        }
         Some(rest) => {
             view.replica(proposer).up
                 && rest.contains("can get only") == why.contains(&format!("but {proposer} reaches"))

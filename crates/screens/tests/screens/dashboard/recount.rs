@@ -385,7 +385,11 @@ fn check_cause(run: &TimedRun, words: &str, count: &Recount) {
         assert!(cause == "no majority", "{words}");
     } else if cause != "no majority" || view.conditions.cuts.is_empty() {
         let expected = if count.undecided.contains(instance) { leader } else { None };
-        assert_eq!(cause.strip_suffix(" is down"), expected.map(ToString::to_string).as_deref());
+        let blamed = cause.strip_suffix(" is down").map(|id| id.parse::<ReplicaId>().unwrap());
+        // A leader that runs may wait for the reply of a replica that is down.
+        let mut losses = view.losses(instance.parse().unwrap());
+        let is_asked = losses.any(|(_, lost)| Some(lost.to) == blamed && down.contains(&lost.to));
+        assert!(blamed.as_ref() == expected || expected.is_none() && is_asked, "{words}");
     }
 }
 
