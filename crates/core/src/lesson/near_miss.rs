@@ -108,6 +108,15 @@ mod tests {
     }
 
     #[test]
+    fn a_stored_lesson_opens_with_a_condition_that_never_matches() {
+        for line in ["break kind=Commit or kind=Accept", "break comitted", "hold from=R1 to=R1"] {
+            let lesson =
+                Lesson::parse(&format!("# Title\n\nAbout.\n\n## Step\n\nText.\n\n> {line}\n"));
+            assert_eq!(lesson.expect(line).warnings.len(), 1, "{line}");
+        }
+    }
+
+    #[test]
     fn prose_gets_no_warning() {
         let prose = ["Expect a conflict: R1 knows more.", "Quorum: three of five.", ">3 is rare."];
         for line in prose {

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::script::typed::is_step_number;
 use crate::sim::replicas::Replicas;
 use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::events::trace::TraceLine;
@@ -48,8 +49,8 @@ impl InstanceGoal {
 }
 
 impl Goal {
-    /// Parses a goal: the terms of filters, `phase(R0.0)=noop` or another phase, `noop`, and
-    /// `violation`.
+    /// Parses a goal: the terms of filters, `phase(R0.0)=noop` or another phase, `noop`,
+    /// `violation`, and a step such as `#12`.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut goal = Self {
             query: Query::default(),
@@ -69,11 +70,16 @@ impl Goal {
                 goal.noop = true;
             } else if let Some(rest) = word.strip_prefix("phase(") {
                 goal.phases.push(instance_goal(rest).ok_or_else(|| invalid_phase(word))?);
+            } else if is_step_number(word) {
+                terms.push(format!("since={word}"));
             } else {
                 terms.push(word.to_owned());
             }
         }
         goal.query = Query::checked(terms)?;
+        if let Some(reason) = goal.query.misspelling() {
+            return Err(reason);
+        }
         if goal.text.is_empty() {
             return Err("enter a goal, such as path=slow".to_owned());
         }
@@ -149,6 +155,11 @@ impl Goal {
     /// Returns the words to search for in the lines of the trace, because they mean nothing else.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         self.query.texts()
+    }
+
+    /// Says why it is probably a mistake. Only a challenge, which users have stored, may have such a goal.
+    pub fn doubt(&self) -> Option<String> {
+        self.query.doubt()
     }
 
     /// Whether `violation` is the only condition.

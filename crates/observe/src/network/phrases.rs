@@ -1,4 +1,5 @@
-//! Joins the words of a condition into terms, as people write them: `seq > 1`, `seq>=2`, `kind != Commit`, `not key=x`.
+//! Joins the words of a condition into terms, as people write them: `seq > 1`, `seq>=2`, `kind != Commit`, `not key=x`,
+//! `if seq>1`.
 
 /// Returns one term for each condition. A term has no spaces around its sign, and `!` in front if it is negated.
 pub fn terms(words: impl IntoIterator<Item = String>) -> Vec<String> {
@@ -17,6 +18,7 @@ pub fn terms(words: impl IntoIterator<Item = String>) -> Vec<String> {
         let has_next = index + 1 < count;
         match term.to_lowercase().as_str() {
             "and" | "&&" if index > 0 && has_next => {}
+            "if" | "when" | "where" | "with" | "on" if has_next => {}
             "not" | "!" if has_next => is_negated = !is_negated,
             _ => result.push(plain_term(&term, std::mem::take(&mut is_negated))),
         }
@@ -90,6 +92,7 @@ mod tests {
             ("kind != Commit", "!kind=Commit"),
             ("not kind==Commit", "!kind=Commit"),
             ("not !key=x", "key=x"),
+            ("on commit if seq > 1", "commit,seq>1"),
             ("key=>=2 a>=1", "key=>=2,a>=1"),
             ("and x = 1 not", "and,x,=,1,not"),
         ] {

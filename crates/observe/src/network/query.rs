@@ -1,6 +1,8 @@
 //! The language of filters and breakpoints: `key:x leader:R0 kind:Accept path:slow replica:R3
 //! since:#40 component>1 !word`. All terms must match. A colon and an equals sign mean the same.
 
+mod doubts;
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -95,30 +97,23 @@ impl Query {
         Self { terms: terms_of(query).into_iter().filter_map(term).collect() }
     }
 
-    /// Explains why the first invalid term, such as `path=medium`, matches only as text. Ignores terms
+    /// Explains why the first invalid term, such as `path=medium` or `or`, matches only as text. Ignores terms
     /// that still lack a value.
     pub fn advice(text: &str) -> Option<String> {
         let terms = terms_of(text);
         let mut finished = terms.iter().filter(|term| !term.ends_with([':', '=', '>', '<']));
-        finished.find_map(|term| Test::parse(split_negation(term)?.1).err())
+        let invalid = finished.find_map(|term| Test::parse(split_negation(term)?.1).err());
+        invalid.or_else(|| Self::parse(text).alternative())
     }
 
-    /// Parses the words of a breakpoint or a goal. Refuses what would never match, or silently match as text.
+    /// Parses the words of a breakpoint or a goal, and refuses an invalid term.
     pub fn checked(words: impl IntoIterator<Item = String>) -> Result<Self, String> {
-        let mut query = Self::default();
-        let terms = phrases::terms(words);
-        for word in &terms {
+        let term = |word: &String| {
             let (negated, word) = split_negation(word).ok_or("enter something to search for")?;
-            let term = QueryTerm { negated, test: Test::parse(word)? };
-            if let Test::Word(text) = &term.test {
-                check_text(text, terms.len())?;
-            }
-            if let Some(other) = query.terms.iter().find(|other| other.excludes(&term)) {
-                return Err(format!("no step has both {other} and {term}; {ALL_MUST_MATCH}"));
-            }
-            query.terms.push(term);
-        }
-        Ok(query)
+            Ok(QueryTerm { negated, test: Test::parse(word)? })
+        };
+        let terms = phrases::terms(words).iter().map(term).collect::<Result<_, String>>()?;
+        Ok(Self { terms })
     }
 
     /// Returns the words that match as text, because they have no other meaning.
@@ -127,6 +122,12 @@ impl Query {
             Test::Word(word) => Some(word.as_str()),
             _ => None,
         })
+    }
+
+    /// Returns the terms with a separator between them.
+    pub fn joined(&self, separator: &str) -> String {
+        let terms: Vec<String> = self.terms.iter().map(ToString::to_string).collect();
+        terms.join(separator)
     }
 
     /// Whether the query has no terms, so that it matches everything.
@@ -141,9 +142,13 @@ impl Query {
 
     /// Returns the replicas that a match must involve.
     pub fn replicas(&self) -> impl Iterator<Item = ReplicaId> {
-        self.terms.iter().filter(|term| !term.negated).filter_map(|term| match term.test {
-            Test::Replica(id) | Test::From(id) | Test::To(id) | Test::Leader(id) => Some(id),
+        self.terms.iter().filter(|term| !term.negated).filter_map(|term| match &term.test {
+            Test::Replica(id) | Test::From(id) | Test::To(id) | Test::Leader(id) => Some(*id),
             Test::Instance(id) => Some(id.replica),
+            // The name of a replica, an instance or a message. A number alone is only text.
+            Test::Word(word) if word.starts_with('r') => {
+                word.split(['.', '-']).next()?.parse().ok()
+            }
             _ => None,
         })
     }
@@ -167,59 +172,9 @@ impl Query {
     }
 }
 
-impl QueryTerm {
-    /// Whether no step can match both terms.
-    fn excludes(&self, other: &Self) -> bool {
-        if self.negated || other.negated {
-            return self.negated != other.negated && self.test == other.test;
-        }
-        // A step has at most one message.
-        match (&self.test, &other.test) {
-            (Test::Kind(one), Test::Kind(other)) => {
-                !one.matches.iter().any(|kind| other.matches.contains(kind))
-            }
-            (Test::From(one), Test::From(other)) | (Test::To(one), Test::To(other)) => one != other,
-            (Test::From(one), Test::To(other)) | (Test::To(one), Test::From(other)) => one == other,
-            _ => false,
-        }
-    }
-}
-
 fn terms_of(text: &str) -> Vec<String> {
     phrases::terms(quoting::words(text).map(|word| word.text().into_owned()))
 }
-
-/// Refuses a word that was not meant as text, in a query of `count` terms.
-fn check_text(word: &str, count: usize) -> Result<(), String> {
-    if count > 1 && ["or", "|", "||"].contains(&word) {
-        return Err(format!("\"{word}\" is not understood; {ALL_MUST_MATCH}"));
-    }
-    if word.starts_with(['<', '>']) {
-        return Err(format!("{} compares nothing; > and < compare component or seq", quoted(word)));
-    }
-    let known = words();
-    // A part of a known word, or an extension of one, is likely text: "R1 crashes".
-    if known.iter().any(|known| known.contains(word)) {
-        return Ok(());
-    }
-    let others = known.iter().map(String::as_str).filter(|known| !word.starts_with(known));
-    let near =
-        GOAL_WORDS.into_iter().chain(others).map(|known| (strsim::levenshtein(word, known), known));
-    match near.min() {
-        Some((far @ 1..=MISSPELT_MAX, known)) if 2 * far < word.chars().count() => Err(format!(
-            "\"{word}\" is not known. Did you mean {known}? (Other words are searched for as text.)"
-        )),
-        _ => Ok(()),
-    }
-}
-
-const ALL_MUST_MATCH: &str = "all terms must match, so set a breakpoint for each alternative";
-
-/// The words that only a goal understands.
-const GOAL_WORDS: [&str; 3] = ["violation", "noop", "no-op"];
-
-/// How many letters of a misspelt word may differ.
-const MISSPELT_MAX: usize = 2;
 
 /// Splits off a leading exclamation mark. None if nothing follows.
 fn split_negation(word: &str) -> Option<(bool, &str)> {
@@ -328,8 +283,7 @@ fn names<T: Copy>(
 
 impl fmt::Display for Query {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let terms: Vec<String> = self.terms.iter().map(ToString::to_string).collect();
-        f.write_str(&terms.join(" "))
+        f.write_str(&self.joined(" "))
     }
 }
 

@@ -89,6 +89,9 @@ impl<'a> Arguments<'a> {
             return Err(ArgumentError::Missing("a goal"));
         }
         let goal = Goal::parse(&self.written())?;
+        if let Some(doubt) = goal.doubt() {
+            return Err(doubt.into());
+        }
         self.replicas.extend(goal.replicas());
         Ok(goal)
     }

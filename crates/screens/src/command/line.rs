@@ -32,7 +32,10 @@ impl Line {
                 Self::read(row, rest).map(Some)
             }
             // The grammar repairs some spellings, so it gets the line as it is.
-            Some(_) => Self::of_script(text),
+            Some((row, rest)) => {
+                check_ignored_step(row, rest)?;
+                Self::of_script(text)
+            }
             None if is_name(&words) => Self::of_script(&format!("why {words}")),
             None => Self::of_script(text)
                 .map_err(|error| suggestion::for_unknown(&words).unwrap_or(error)),
@@ -122,6 +125,20 @@ fn check_comment(line: &str, kept: &str) -> Result<(), String> {
         }
         _ => Ok(()),
     }
+}
+
+/// Refuses a line such as `break #12` or `unbreak #1`, which the grammar would read as the name with a comment.
+fn check_ignored_step(row: &Row, arguments: &str) -> Result<(), String> {
+    let name = row.name();
+    let Some(example) = ScriptCommand::example(name) else { return Ok(()) };
+    if !is_step_number(arguments) || ScriptCommand::parse(name).is_err() {
+        return Ok(());
+    }
+    let advice = match name {
+        "break" => format!("until {arguments} runs up to that step"),
+        _ => format!("for example: {example}"),
+    };
+    Err(format!("{name} takes no step number; {advice}"))
 }
 
 /// Removes the sign that the palette, the lessons and the hints put before a command.

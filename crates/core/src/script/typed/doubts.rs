@@ -6,8 +6,24 @@ use crate::script::words::ProposalWord;
 use epaxos_observe::text::quoting::Word;
 use epaxos_protocol::terms::command::shown;
 
-/// Returns the doubt about the first such word, with the line that has it as a text.
+/// Returns the first doubt about a line.
 pub(super) fn of_line(words: &[Word], command: &ScriptCommand) -> Option<String> {
+    of_words(words, command).or_else(|| of_condition(command))
+}
+
+/// Finds a breakpoint or a rule that would never match.
+fn of_condition(command: &ScriptCommand) -> Option<String> {
+    match command {
+        ScriptCommand::Break(query) => query.doubt(),
+        ScriptCommand::Hold(rule) if rule.from == rule.to => {
+            rule.from.map(|replica| format!("{replica} sends no message to itself"))
+        }
+        _ => None,
+    }
+}
+
+/// Returns the doubt about the first such word, with the line that has it as a text.
+fn of_words(words: &[Word], command: &ScriptCommand) -> Option<String> {
     let mut line: Vec<String> = words.iter().map(|word| word.written.to_owned()).collect();
     let mut first_reason = None;
     for (word, spelling) in words.iter().zip(&mut line).skip(1) {

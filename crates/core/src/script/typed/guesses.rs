@@ -4,16 +4,21 @@
 use crate::script::command::ScriptCommand;
 use crate::script::typed::signs::{closed_words, is_step_number, spellings};
 use crate::script::words::{At, command_name};
+use epaxos_observe::network::phrases;
 use epaxos_observe::text::quoting;
 use epaxos_protocol::terms::id::ReplicaId;
 
-/// Repairs `@R1 put x 1`, `why #3` and `partition R0 | R1`.
+/// Repairs `@R1 put x 1`, `why #3`, `hold kind = Commit` and `partition R0 | R1`.
 pub(super) fn repaired(line: &str) -> String {
     let words: Vec<&str> = spellings(line).collect();
     let Some((first, rest)) = words.split_first() else { return line.to_owned() };
+    let terms = || phrases::terms(rest.iter().map(|word| (*word).to_owned())).join(" ");
     let rest = rest.join(" ");
     let repair = match command_name(first).as_str() {
         "partition" => Some(format!("{first} {}", rest.replace(['|', '/'], " / "))),
+        "hold" | "release" | "deliver" | "drop" if rest.contains('=') => {
+            Some(format!("{first} {}", terms()))
+        }
         "why" => {
             let step = quoting::words(line)
                 .nth(1)

@@ -6,9 +6,11 @@ use epaxos_observe::control::request::ScriptResult;
 /// Adds the confirmation to the output of a user's command.
 pub(super) fn confirmed(command: &ScriptCommand, output: ScriptResult) -> ScriptResult {
     let confirmation = match command {
-        ScriptCommand::Break(query) => {
-            Some(format!("pausing after each step with {query}{}", as_text(query.texts())))
-        }
+        ScriptCommand::Break(query) => Some(format!(
+            "pausing after each step with {}{}",
+            query.joined(" and "),
+            as_text(query.texts())
+        )),
         ScriptCommand::Hold(rule) if rule.is_any() => Some("holding all messages".to_owned()),
         ScriptCommand::Hold(rule) => Some(format!("holding each message with {rule}")),
         _ => None,

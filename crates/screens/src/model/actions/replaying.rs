@@ -107,7 +107,9 @@ pub(super) fn continue_advance(cx: &mut Context, mut advance: BranchAdvance) {
         Ok(AdvanceResult::Breakpoint) => return,
         Ok(AdvanceResult::Idle) if advance.last.is_some() => return report_position(cx, Ok(())),
         Ok(AdvanceResult::Idle) => match (&advance.goal, &cx.timeline.replay) {
-            (Some(goal), None) => Err(format!("{goal} was not reached before the live cluster")),
+            (Some(goal), None) => {
+                Err(format!("{goal} was not reached; this is the live cluster again"))
+            }
             (Some(goal), Some(replay)) => Err(replay.missed(goal)),
             (None, Some(replay))
                 if !cx.has_real_time()
