@@ -13,7 +13,7 @@ use crate::script::service::job::Job;
 use crate::script::session::Session;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::request::{Progress, Report, Request, ScriptResult};
-use epaxos_observe::control::serving::Serving;
+use epaxos_observe::control::serving::{Serving, pause_at_breakpoint};
 
 pub use crate::script::service::job::Clock;
 
@@ -182,8 +182,11 @@ impl Service {
             self.job = Some(job);
             return Vec::from_iter(progress);
         };
-        let result =
-            result.and_then(|lines| self.session.conclude(cluster, job.last_hit.as_ref(), lines));
+        let result = result.and_then(|lines| {
+            // A monitor sees the match in the events, and reports it itself.
+            pause_at_breakpoint(cluster, job.last_hit.as_ref())?;
+            Ok(self.session.with_changes(cluster.view(), lines))
+        });
         vec![output(job.request, result)]
     }
 }

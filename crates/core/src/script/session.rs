@@ -57,7 +57,8 @@ impl Session {
     pub fn perform(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
         let last_hit = self.begin(cluster, command)?;
         let output = self.execute(cluster, command)?;
-        self.conclude(cluster, last_hit.as_ref(), output)
+        let output = self.with_changes(cluster.view(), output);
+        Ok([output, pause_at_breakpoint(cluster, last_hit.as_ref())?].concat())
     }
 
     /// Checks a command, and arms the breakpoints for it. Returns the last match before it.
@@ -75,15 +76,10 @@ impl Session {
         Ok(cluster.view().breakpoint_hit.clone())
     }
 
-    /// Adds to the output of a command what the watch and the breakpoints have found since its beginning.
-    pub(super) fn conclude(
-        &mut self,
-        cluster: &mut impl Cluster,
-        last_hit: Option<&BreakpointHit>,
-        output: Vec<String>,
-    ) -> ScriptResult {
-        let changes = self.watch.as_mut().map(|watch| watch.changes(cluster.view()));
-        Ok([changes.unwrap_or_default(), output, pause_at_breakpoint(cluster, last_hit)?].concat())
+    /// Adds to the output of a command what the watch has found since its beginning.
+    pub(super) fn with_changes(&mut self, view: &View, output: Vec<String>) -> Vec<String> {
+        let changes = self.watch.as_mut().map(|watch| watch.changes(view));
+        [changes.unwrap_or_default(), output].concat()
     }
 
     pub(super) fn execute(

@@ -197,7 +197,9 @@ impl Action {
                 | ScreenAction::Filter(_)
                 | ScreenAction::OpenFilter,
             )
-            | Self::Player(PlayerAction::PauseOrRun | PlayerAction::Step) => Needs::Nothing,
+            | Self::Player(PlayerAction::PauseOrRun | PlayerAction::Play | PlayerAction::Step) => {
+                Needs::Nothing
+            }
             Self::Screen(
                 Show(Screen::Debug)
                 | Enlarge(PaneId::Debug)

@@ -50,7 +50,16 @@ fn until_lets_a_timer_fire_in_a_pause_and_restores_the_pause() {
 fn a_breakpoint_is_confirmed_or_refused() {
     for (line, confirmation) in [
         ("break seq > 1", "pausing after each step with seq>1"),
-        ("break seq >= 2 and kind != Commit", "pausing after each step with seq>1 !kind=commit"),
+        (
+            "break seq >= 2 and kind != Commit",
+            "pausing after each step with seq>1 and !kind=commit",
+        ),
+        ("break if seq > 1", "pausing after each step with seq>1"),
+        (
+            "break component>1 component<4",
+            "pausing after each step with component>1 and component<4",
+        ),
+        ("hold kind = Commit to= R2", "holding each message with kind=Commit to=R2"),
         (
             "break banana",
             "pausing after each step with banana, with \"banana\" in the lines of the trace",
@@ -68,6 +77,21 @@ fn a_breakpoint_is_confirmed_or_refused() {
         ("break latency > 1", "compares nothing"),
         ("break replica=R7", "unknown replica R7"),
         ("break instance=R7.0", "unknown replica R7"),
+        ("break R7", "unknown replica R7"),
+        ("until R7.0", "unknown replica R7"),
+        ("break path=fast path=slow", "no step has both"),
+        ("break component>3 component<4", "no step has both"),
+        ("break component=0", "at least one instance"),
+        ("break seq<0", "no step has seq<0"),
+        ("break kind Commit", "write kind=VALUE"),
+        ("until slow path", "write path=VALUE"),
+        ("break violation", "type until violation"),
+        ("break noop", "write no-op"),
+        ("break #12", "until #12 runs up to that step"),
+        ("unbreak #1", "takes no step number"),
+        ("hold #1", "takes no step number"),
+        ("hold from=R1 to=R1", "R1 sends no message to itself"),
+        ("filter key=x or key=y", "is not understood"),
         ("hold to=R7", "unknown replica R7"),
         ("hold instance=R7.0", "unknown replica R7"),
     ] {
@@ -120,8 +144,29 @@ fn breakpoints_come_back_to_the_live_cluster() {
 
 #[test]
 fn a_pipe_plays_the_past_up_to_a_breakpoint() {
-    let mut user = pipe();
-    user.enter("put x 1; put y 1; start; break key=y");
-    let said = user.enter("step all");
-    assert!(said.starts_with("Step 0:") && said.ends_with("break key=y at #9"), "{said}");
+    for command in ["step all", "play"] {
+        let mut user = pipe();
+        user.enter("put x 1; put y 1; start; break key=y");
+        let said = user.enter(command);
+        assert!(said.starts_with("Step 0:") && said.ends_with("break key=y at #9"), "{said}");
+    }
+}
+
+#[test]
+fn a_pipe_reports_each_match_and_each_held_message_once() {
+    for way in ["break event=reply; step all", "until event=reply", "break event=reply; run"] {
+        let said = pipe().enter(&format!("pause; put x 1; {way}"));
+        assert_eq!(said.matches("event=reply at #4").count(), 1, "{way}: {said}");
+        assert_eq!(said.matches("Held: R0-0,").count(), 1, "{way}: {said}");
+    }
+}
+
+#[test]
+fn until_runs_up_to_a_numbered_step() {
+    for start in ["pause; put x 1", "put x 1; start"] {
+        let mut user = pipe();
+        user.enter(start);
+        let said = user.enter("until #3");
+        assert!(said.contains("#3 at #3") && !said.contains("Step 4"), "{start}: {said}");
+    }
 }

@@ -26,6 +26,7 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     ("", "slow", "put x 1; metrics", "ms"),
     ("", "pause", "", "Paused."),
     (PAUSED, "run", "", "put x 1 = ok"),
+    (PAUSED, "play", "", "put x 1 = ok"),
     (PAUSED, "step", "", "Step 1: R1 pre-accepts R0.0"),
     (PAUSED, "round", "", "Step 2: R2 pre-accepts R0.0"),
     (PAUSED, "preview R0-1", "", "R2 pre-accepts R0.0"),

@@ -75,6 +75,15 @@ fn play_or_stop(cx: &mut Context) {
     }
 }
 
+/// Executes `play` where lines take the place of the picture, and need no pace.
+fn play_at_once(cx: &mut Context) {
+    match cx.ahead() {
+        Ahead::RecordedSteps | Ahead::Deliveries => submit(cx, ScriptCommand::Step(StepCount::All)),
+        Ahead::Time => submit(cx, ScriptCommand::Run),
+        Ahead::Nothing => cx.notify(cx.showing().end(), Severity::Plain),
+    }
+}
+
 /// Shows the next step, and stays there.
 pub(super) fn take_step(cx: &mut Context) {
     cx.playback.on = false;
@@ -110,6 +119,7 @@ pub(crate) fn control_player(cx: &mut Context, action: PlayerAction) {
         PlayerAction::PauseOrRun => play_or_pause(cx),
         PlayerAction::Step if waits_for_release(cx, action.into()) => {}
         PlayerAction::Step => take_step(cx),
+        PlayerAction::Play if !cx.front_end().has_screen() => play_at_once(cx),
         PlayerAction::Play if cx.has_real_time() && cx.player().is_playing() => {
             cx.notify("it is playing already; pause stops it", Severity::Plain);
         }
