@@ -345,7 +345,11 @@ impl App {
             context: window.key_context(),
             takes_up: window.has_moved(&self.monitor.context),
         });
-        KeyRoute { holder, panes: self.screens.key_contexts(&self.monitor.context), window }
+        let cx = &self.monitor.context;
+        // In these lists, Enter only asks a question.
+        let is_asking = matches!(self.screens.focused(cx), PaneId::Clients | PaneId::Trace);
+        let passes_enter = self.screens.zoomed && is_asking && !cx.stands_still();
+        KeyRoute { holder, panes: self.screens.key_contexts(cx), window, passes_enter }
     }
 
     /// Returns the key contexts as if no window was open.

@@ -18,6 +18,8 @@ pub struct Answer {
     pub question: String,
     /// The answer, clause by clause. The parts of a wait come first.
     pub clauses: Vec<Clause>,
+    /// The index of the clause whose evidence a reader wants first.
+    pub main_clause: usize,
 }
 
 /// A part of an answer: usually one sentence, which states one reason.
@@ -112,6 +114,11 @@ impl<'a> AnswerBuilder<'a> {
     }
 
     pub(super) fn build(self, question: String) -> Answer {
-        Answer { facts: Vec::new(), question: line(question), clauses: self.clauses }
+        Answer {
+            facts: Vec::new(),
+            question: line(question),
+            clauses: self.clauses,
+            main_clause: 0,
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Explains why a replica is behind the others.
+//! Explains why a replica is behind the others, or else why its clients wait.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::Evidence;
 use crate::explain::execution;
-use crate::explain::phrase::named;
+use crate::explain::open::waits_for;
+use crate::explain::phrase::{named, shorten};
 use epaxos_observe::text::count::counted;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
@@ -32,6 +33,9 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> String 
     }
     match missing(evidence, at) {
         (0, _) => {
+            if let Some(question) = explain_clients(builder, at) {
+                return question;
+            }
             let down = if evidence.replica(at).up { "" } else { " It is down." };
             let text = format!("Nothing: {at} has executed all that other replicas have.{down}");
             builder.add(text, ClauseLink::Replica(at));
@@ -49,6 +53,26 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> String 
         }
     }
     question
+}
+
+/// Explains the oldest request that a replica has not answered. Returns the question, or `None` if no client waits.
+fn explain_clients(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> Option<String> {
+    let view = builder.evidence.0;
+    let mut waiting = view.series.open_requests().filter(|request| request.at == at);
+    let oldest = waiting.next()?;
+    let (instance, _) = oldest.instance?;
+    let reason = waits_for(view, &oldest.command.request)?;
+    let text = format!(
+        "{at} has executed all that other replicas have, but owes {}.",
+        counted(waiting.count() + 1, "answer")
+    );
+    builder.add(text, ClauseLink::Replica(at));
+    let command = shorten(&oldest.command.operation.to_string());
+    builder.add(
+        format!("The oldest request is {command}: {reason}."),
+        ClauseLink::Instance(instance, Some(at)),
+    );
+    Some(format!("Why do clients wait at {at}?"))
 }
 
 /// Returns how many instances other replicas have executed and this one has not, and the first of

@@ -13,7 +13,7 @@ use epaxos_observe::events::log::EntryId;
 use epaxos_observe::metrics::series::{LONG_WAIT, Request};
 use epaxos_observe::text::time::{short_duration, timestamp};
 use epaxos_observe::view::View;
-use epaxos_observe::view::wait::{WaitCause, WaitPart};
+use epaxos_observe::view::wait::{WaitCause, WaitPart, main_part};
 use epaxos_protocol::terms::id::{InstanceId, MessageId};
 use epaxos_protocol::terms::message::Envelope;
 
@@ -38,15 +38,13 @@ fn add_path(answer: &mut Answer, view: &View, id: InstanceId) {
     let Some(request) = view.request_of(id) else { return };
     let parts = view.critical_path(&request);
     let wait: Duration = parts.iter().map(|part| part.took).sum();
-    let is_usual = |part: &WaitPart| {
-        !part.is_dependency && matches!(part.cause, WaitCause::Travel(_) | WaitCause::Paused)
-    };
-    let least = if parts.iter().all(is_usual) { LONG_WAIT } else { NOTICEABLE };
+    let least = if parts.iter().all(WaitPart::is_usual) { LONG_WAIT } else { NOTICEABLE };
     // Slow motion alone is no wait.
     if wait < view.conditions.slow.in_real_time(least) {
         return;
     }
     answer.facts = vec![line(headline(&request, id, wait))];
+    answer.main_clause = main_part(&parts).unwrap_or(0);
     let mut start = Duration::ZERO;
     let rows = parts.iter().map(|part| {
         let bar = Bar { start, took: part.took, whole: wait, is_fault: is_fault(part.cause) };

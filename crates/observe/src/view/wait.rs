@@ -70,7 +70,47 @@ impl WaitPart {
             _ => self.end,
         }
     }
+
+    /// Whether every command has such a part, also without a fault or a conflict.
+    pub fn is_usual(&self) -> bool {
+        !self.is_dependency && matches!(self.cause, WaitCause::Travel(_) | WaitCause::Paused)
+    }
+}
+
+/// Returns the index of the part that explains a wait best: the longest one, or of equal ones the last. A
+/// [usual](WaitPart::is_usual) part counts only if the usual ones make up more than half of the wait.
+pub fn main_part(parts: &[WaitPart]) -> Option<usize> {
+    let whole: Duration = parts.iter().map(|part| part.took).sum();
+    let usual: Duration = parts.iter().filter(|part| part.is_usual()).map(|part| part.took).sum();
+    let is_mostly_usual = usual > whole / 2;
+    let counts = |part: &WaitPart| is_mostly_usual || !part.is_usual();
+    (0..parts.len()).max_by_key(|index| (counts(&parts[*index]), parts[*index].took))
 }
 
 /// The paths of the slowest requests. They outlast the steps and the instances from which they follow.
 pub(super) type KeptPaths = BTreeMap<RequestKey, Arc<[WaitPart]>>;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_usual_round_trips_are_the_main_part_only_of_a_short_wait() {
+        let part = |millis, is_dependency, cause| WaitPart {
+            took: Duration::from_millis(millis),
+            awaited: None,
+            is_dependency,
+            more: 0,
+            cause,
+            end: None,
+        };
+        let travel = WaitCause::Travel(MessageKind::PreAccept);
+        let own = part(200, false, travel);
+        let outage = part(190, true, WaitCause::Down(ReplicaId(1)));
+        let conflict = part(170, true, travel);
+        assert_eq!(main_part(&[own, outage]), Some(0));
+        assert_eq!(main_part(&[own, outage, conflict]), Some(1));
+        assert_eq!(main_part(&[own]), Some(0));
+        assert_eq!(main_part(&[]), None);
+    }
+}

@@ -48,13 +48,37 @@ fn the_p99_leads_to_the_slowest_request_its_path_and_the_lost_message() {
     );
     assert_screen!("clients_80x24", user);
 
-    user.press("Esc Enter");
+    user.press("Enter");
     assert_shows(&user, &["put x 2 (R4.0) was answered after 420ms.", "20ms ▇ its messages"]);
+    assert_shows(&user, &["►400ms"]);
     assert_shows(&user, &["waited for R3.0: its Commit to R4 was lost at #"]);
     assert_screen!("critical_path_80x24", user);
 
-    user.press("Down Enter");
+    user.press("Enter");
     assert_shows(&user, &["►#8", "─Commit────x"]);
+}
+
+#[test]
+fn enter_at_the_prompt_asks_why_unless_it_steps() {
+    let mut user = after_a_lost_commit();
+    go(&mut user, "clients");
+    assert!(!user.text().contains("Esc Enter why"), "{}", user.text());
+    user.press("Enter");
+    assert_shows(&user, &["put x 2 (R4.0) was answered after 420ms."]);
+
+    go(&mut user, "pause; put z 1; clients");
+    assert_shows(&user, &["Esc Enter why"]);
+    let steps = user.view().log.len();
+    user.press("Enter");
+    assert_eq!(user.view().log.len(), steps + 1);
+}
+
+#[test]
+fn a_replica_that_is_not_behind_says_why_its_clients_wait() {
+    let said = pipe().enter("partition R0; put x 1; put y 1; why R0");
+    let answer = "Why do clients wait at R0?\nR0 has executed all that other replicas have, but owes 2 answers. \
+                  The oldest request is put x 1: R0.0 is pre-accepted, and R0 reaches no majority.";
+    assert!(said.ends_with(answer), "{said}");
 }
 
 #[test]

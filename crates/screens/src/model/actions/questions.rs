@@ -62,7 +62,7 @@ fn show_question(cx: &mut Context, question: Question) {
     sync_questions(cx);
     cx.questions.typed = Some(question);
     cx.questions.question = 0;
-    cx.questions.clause = 0;
+    cx.questions.clause = None;
     cx.navigate(Navigation::Answer);
 }
 
@@ -89,11 +89,11 @@ pub(crate) fn move_in_answer(cx: &mut Context, to: Movement) {
             let by = to.by(1);
             cx.questions.question =
                 question.saturating_add_signed(by).min(questions.saturating_sub(1));
-            cx.questions.clause = 0;
+            cx.questions.clause = None;
         }
         _ => {
-            let clause = cx.questions.clause.min(last);
-            cx.questions.clause = clause.saturating_add_signed(to.by(last.max(1))).min(last);
+            let clause = cx.questions.clause_of(&answer).saturating_add_signed(to.by(last.max(1)));
+            cx.questions.clause = Some(clause.min(last));
         }
     }
 }
@@ -101,8 +101,7 @@ pub(crate) fn move_in_answer(cx: &mut Context, to: Movement) {
 /// Goes to the evidence for the selected clause.
 pub(crate) fn follow_link(cx: &mut Context) {
     let Some((.., answer)) = cx.answer() else { return };
-    let last = answer.clauses.len().saturating_sub(1);
-    let clause = answer.clauses.get(cx.questions.clause.min(last));
+    let clause = answer.clauses.get(cx.questions.clause_of(&answer));
     match clause.and_then(|clause| clause.link) {
         Some(link) => cx.navigate(Navigation::Link(link)),
         None => cx.notify("this clause has no link", Severity::Plain),

@@ -29,6 +29,8 @@ pub(crate) struct KeyRoute {
     /// The contexts of the panes, the most specific first.
     pub panes: Vec<KeyContext>,
     pub window: Option<WindowAtPrompt>,
+    /// Whether the empty prompt has no use for Enter, and passes it on to the panes.
+    pub passes_enter: bool,
 }
 
 /// A window above the prompt, which keeps the focus. It gets only keys that a shell has no use for.
@@ -79,9 +81,11 @@ impl KeyRoute {
             KeyCode::Char(typed) => typed.is_alphabetic() || ['@', '#'].contains(&typed),
             _ => false,
         };
-        !begins_line
-            && command(&[KeyContext::Always, KeyContext::Prompt]).is_none()
-            && self.window_command(event, settings).is_none()
+        let is_free = match command(&[KeyContext::Always, KeyContext::Prompt]) {
+            Some(own) => self.passes_enter && own == Action::Edit(EditKey::Enter),
+            None => true,
+        };
+        !begins_line && is_free && self.window_command(event, settings).is_none()
     }
 
     /// Returns the command of a key.
@@ -155,7 +159,7 @@ impl KeyRoute {
 
     /// Returns the route after the user has left the prompt.
     pub(crate) fn in_panes(&self) -> Self {
-        Self { holder: KeyHolder::Panes, panes: self.panes.clone(), window: None }
+        Self { holder: KeyHolder::Panes, panes: self.panes.clone(), ..Self::default() }
     }
 
     /// Returns the single key that executes a command now.

@@ -1,6 +1,7 @@
 //! The selected question about the selection, and the selected clause of its answer.
 
 use crate::model::context::selection::Selection;
+use epaxos_analysis::explain::answer::Answer;
 use epaxos_analysis::explain::question::Question;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::view::View;
@@ -13,12 +14,19 @@ pub struct QuestionSelection {
     pub(crate) typed: Option<Question>,
     /// The index of the question.
     pub(crate) question: usize,
-    /// The index of the clause.
-    pub clause: usize,
+    /// The index of the clause, once the user has moved.
+    pub(crate) clause: Option<usize>,
     /// Whether a window shows the answer. The monitor then does not change the question.
     pub(crate) is_open: bool,
     /// The selected items for which the questions were suggested.
     pub(crate) subject: Option<SelectedSubject>,
+}
+
+impl QuestionSelection {
+    /// Returns the index of the selected clause.
+    pub(crate) fn clause_of(&self, answer: &Answer) -> usize {
+        self.clause.unwrap_or(answer.main_clause).min(answer.clauses.len().saturating_sub(1))
+    }
 }
 
 /// The selected items that questions are about.

@@ -11,6 +11,7 @@ use epaxos_observe::network::query::Query;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::text::time::short_duration;
 use epaxos_observe::view::View;
+use epaxos_observe::view::wait::main_part;
 
 /// Which requests come first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -84,14 +85,14 @@ pub(super) fn cells(view: &View, request: &Request) -> [String; 6] {
     ]
 }
 
-/// Returns the cause of the longest part of a request's wait. Of equal parts, the last one counts.
+/// Returns the cause of the main part of a request's wait.
 pub(super) fn main_cause(view: &View, request: &Request) -> String {
     if let Some(failure) = request.end.filter(|end| !end.is_answered) {
         let wait = short_duration(failure.wait.unwrap_or_default());
         return format!("its replica {} failed after {wait}", request.at);
     }
     let parts = view.critical_path(request);
-    parts.iter().max_by_key(|part| part.took).map(part_summary).unwrap_or_default()
+    main_part(&parts).map(|index| part_summary(&parts[index])).unwrap_or_default()
 }
 
 /// Counts the listed requests, and those that wait.

@@ -28,15 +28,14 @@ pub(crate) fn lines(
     let Some(answer) = answer else {
         return vec![Line::styled("Select an instance or an event.", theme.dim())];
     };
-    let selected = cx.questions.clause.min(answer.clauses.len().saturating_sub(1));
+    let selected = cx.questions.clause_of(answer);
     let strong = |line| Line::styled(line, theme.strong());
     let facts = answer.facts.iter().flat_map(|fact| text::fold(fact, columns));
     let mut lines: Vec<Line> = facts.map(strong).collect();
     let mut selected_row = 0;
     for (index, clause) in answer.clauses.iter().enumerate() {
         let Some(bar) = clause.bar else { break };
-        let style = if focused && index == selected { theme.selection() } else { theme.text() };
-        lines.extend(waterfall_row(cx, bar, &clause.text, columns, style));
+        lines.extend(waterfall_row(cx, bar, &clause.text, columns, focused && index == selected));
         if index == selected {
             selected_row = lines.len() - 1;
         }
@@ -59,9 +58,10 @@ fn waterfall_row(
     bar: Bar,
     cause: &str,
     columns: usize,
-    style: Style,
+    is_selected: bool,
 ) -> Vec<Line<'static>> {
     let theme = cx.theme();
+    let style = if is_selected { theme.selection() } else { theme.text() };
     let width = (columns / 5).min(BAR_MAX);
     let column = |time: Duration| {
         let scaled = (time.as_micros() * width as u128).checked_div(bar.whole.as_micros());
@@ -72,7 +72,8 @@ fn waterfall_row(
     let length = column(bar.start + bar.took).saturating_sub(first).max(1);
     let cells = format!("{}{}", " ".repeat(first), glyphs::BARS[7].repeat(length));
     let mut front = vec![
-        Span::styled(format!("{:>6} ", short_duration(bar.took)), theme.strong()),
+        Span::styled(if is_selected { glyphs::SELECTED } else { " " }, theme.accent()),
+        Span::styled(format!("{:>5} ", short_duration(bar.took)), theme.strong()),
         Span::styled(
             text::left(&cells, width + 1),
             if bar.is_fault { theme.bad() } else { theme.dim() },
@@ -97,7 +98,7 @@ pub(crate) fn offers(
     answer: Option<&Answer>,
     offer: impl Fn(Action, &str) -> Offer,
 ) -> Vec<Offer> {
-    let clause = answer.and_then(|answer| answer.clauses.get(cx.questions.clause));
+    let clause = answer.and_then(|answer| answer.clauses.get(cx.questions.clause_of(answer)));
     let question = cx.questions.question;
     let count = cx.suggested_questions().len();
     let ways = [
@@ -121,7 +122,7 @@ fn paragraph(
     focused: bool,
 ) -> (Vec<Line<'static>>, Option<usize>) {
     let theme = cx.theme();
-    let selected = cx.questions.clause.min(answer.clauses.len().saturating_sub(1));
+    let selected = cx.questions.clause_of(answer);
     let mut lines: Vec<Vec<Span<'static>>> = vec![Vec::new()];
     let (mut used, mut row) = (0, None);
     for (index, clause) in answer.clauses.iter().enumerate().filter(|(_, it)| it.bar.is_none()) {
