@@ -55,6 +55,24 @@ class Monitor(Page):
         self.assertIn("SLOW 400ms", page.screen())
         self.assertIn("This network is simulated", page.value("document.body.innerText"))
 
+    def test_a_slow_request_leads_to_its_cause_and_a_breakpoint_stops_the_past(self):
+        page.open("#replicas=5")
+        for line in ["delay 10ms", "loss 100 R0 R1", "put x 1"]:
+            page.enter(line)
+        page.see("put x 1 = ok")
+        page.enter("clients")
+        page.see("lost PreAccept to R1")
+        page.press(Keys.ENTER)
+        page.see("put x 1 (R0.0) was answered after")
+        page.see("its PreAccept to R1 was lost at #1")
+        page.enter("trace")
+        page.enter("filter event=reply")
+        _, line = page.download("export trace replies.txt", "replies.txt").read_text().splitlines()
+        self.assertIn("R0 reply", line)
+        for line in ["start", "break event=drop", "play"]:
+            page.enter(line)
+        page.see("break event=drop at #1")
+
     def test_pause_step_go_back_branch_and_ask(self):
         page.open("#replicas=3")
         page.enter("pause")
