@@ -101,7 +101,12 @@ pub(super) fn report_breakpoint(cx: &mut Context) {
     let Some(hit) = cx.view().breakpoint_hit.clone() else { return };
     cx.playback.on = false;
     cx.derived.subject.is_held = false;
-    cx.tell(Notice::Breakpoint(hit.to_string()));
+    // The breakpoint of `until` is only its means, and a match is a success.
+    let goal = cx.jobs.until().map(|until| &until.goal);
+    match goal.filter(|goal| goal.breakpoint().as_ref() == Some(&hit.at)) {
+        Some(goal) => cx.notify(format!("{goal} at #{}", hit.entry), Severity::Good),
+        None => cx.tell(Notice::Breakpoint(hit.to_string())),
+    }
     cx.timeline.stopped = Some(hit.clone());
     let instance = cx.view().log.get(hit.entry).and_then(|entry| instance_of(entry));
     if let Some(instance) = instance.or(cx.selection.instance) {
