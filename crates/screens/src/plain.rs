@@ -447,12 +447,6 @@ impl PlainMonitor {
 /// Describes an event that is no step.
 fn describe(event: &ClusterEvent, view: &View) -> Option<String> {
     match event {
-        // A gate reports its messages again after each change of the conditions.
-        ClusterEvent::Held(held, by)
-            if view.in_flight.get(held.id).is_some_and(|flight| flight.held == Some(*by)) =>
-        {
-            None
-        }
         ClusterEvent::Held(held, _)
             if view.conditions.paused || !view.conditions.holds.is_empty() =>
         {

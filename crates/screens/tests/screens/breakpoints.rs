@@ -153,11 +153,10 @@ fn a_pipe_plays_the_past_up_to_a_breakpoint() {
 }
 
 #[test]
-fn a_pipe_reports_each_match_and_each_held_message_once() {
+fn a_pipe_reports_each_match_once() {
     for way in ["break event=reply; step all", "until event=reply", "break event=reply; run"] {
         let said = pipe().enter(&format!("pause; put x 1; {way}"));
         assert_eq!(said.matches("event=reply at #4").count(), 1, "{way}: {said}");
-        assert_eq!(said.matches("Held: R0-0,").count(), 1, "{way}: {said}");
     }
 }
 
