@@ -4,7 +4,8 @@
 //!
 //! [`workload`] generates the operations, [`load`] sends them, [`due`] decides when, [`sample`]
 //! stores the results, and `report` prints them. [`wide_area`] compares distant sites with
-//! published results, and `plot` draws both kinds of results. `cleanup` removes the keys afterwards.
+//! published results, `settings` compares several settings, and `plot` draws all three kinds of results.
+//! `cleanup` removes the keys afterwards.
 
 pub(crate) mod cleanup;
 pub mod due;
@@ -12,6 +13,7 @@ pub mod load;
 pub(crate) mod plot;
 pub(crate) mod report;
 pub mod sample;
+pub(crate) mod settings;
 pub mod wide_area;
 pub mod workload;
 
@@ -209,11 +211,17 @@ async fn measure(
     let after = stats().await;
     let by_replica: Vec<_> =
         after.into_iter().zip(&before).map(|(after, before)| after.since(before)).collect();
-    let stats = by_replica.iter().cloned().reduce(|mut sum, stats| {
-        sum.add(&stats);
-        sum
-    });
-    Ok(Measurement { sample, cpu, stats, by_replica })
+    Ok(Measurement::new(sample, cpu, by_replica))
+}
+
+impl Measurement {
+    fn new(sample: Sample, cpu: Duration, by_replica: Vec<ReplicaStats>) -> Self {
+        let stats = by_replica.iter().cloned().reduce(|mut sum, stats| {
+            sum.add(&stats);
+            sum
+        });
+        Self { sample, cpu, stats, by_replica }
+    }
 }
 
 /// A gRPC server that answers every request at once.

@@ -3,8 +3,11 @@
 use anyhow::Result;
 use plotters::coord::Shift;
 use plotters::prelude::*;
+use plotters::style::text_anchor::{HPos, Pos, VPos};
 
+use crate::bench::report::Figures;
 use crate::bench::sample::{INTERVAL, Sample};
+use crate::bench::settings::{Grid, Row, describe};
 use crate::bench::wide_area::{SiteResult, WideAreaReport};
 
 type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
@@ -25,7 +28,7 @@ const LABELS: (&str, u32) = ("sans-serif", 16);
 /// Draws the commit latencies of each site as a group of bars. The title describes the `conflicts`.
 pub(crate) fn sites(report: &WideAreaReport, conflicts: &str) -> Result<String> {
     let name = if report.topology.contains('=') { "custom topology" } else { &report.topology };
-    picture(&format!("Commit latency: {name}, {conflicts}"), |area| {
+    picture(&format!("Commit latency: {name}, {conflicts}"), SIZE, |area| {
         let heights = |bar: &SiteBar| report.sites.iter().filter_map(bar.2);
         let bars: Vec<_> = SITE_BARS.iter().filter(|bar| heights(bar).next().is_some()).collect();
         let top = bars.iter().flat_map(|bar| heights(bar)).fold(1.0, f64::max);
@@ -59,7 +62,7 @@ pub(crate) fn sites(report: &WideAreaReport, conflicts: &str) -> Result<String> 
 
 /// Draws the distribution of the latencies, and the throughput over time.
 pub(crate) fn load(title: &str, sample: &Sample) -> Result<String> {
-    picture(title, |area| {
+    picture(title, SIZE, |area| {
         let (left, right) = area.split_horizontally(SIZE.0 / 2);
         let percents = (0..1000).map(|permille| f64::from(permille) / 10.0);
         let latencies = percents.map(|it| (sample.percentile(it).as_secs_f64() * 1000.0, it));
@@ -70,6 +73,121 @@ pub(crate) fn load(title: &str, sample: &Sample) -> Result<String> {
         });
         curve(&right, ["time, s", "1,000 answers per second"], rates.collect())
     })
+}
+
+/// The name of a figure of a row, and its value.
+type Figure = (&'static str, fn(&Figures) -> Option<f64>);
+
+const FIGURES: [Figure; 6] = [
+    ("commands per second", |it| Some(it.commands_per_second)),
+    ("fast path, %", |it| it.fast_path_percent),
+    ("messages per command", |it| it.messages_per_command),
+    ("commit p50, ms", |it| it.commit_p50_ms),
+    ("answer p50, ms", |it| it.latency_p50_ms),
+    ("answer p99, ms", |it| it.latency_p99_ms),
+];
+
+/// Draws a chart for each figure. The last option with a list makes the groups, and the others make their bars.
+pub(crate) fn settings(title: &str, grid: &Grid, rows: &[Row]) -> Result<String> {
+    let (of_bars, of_groups) = grid.varied.split_at(grid.varied.len().saturating_sub(1));
+    let mut bars = Vec::new();
+    let mut groups = Vec::new();
+    let mut placed = Vec::new();
+    for row in rows {
+        let bar = index_in(&mut bars, describe(of_bars, &row.setting));
+        let group =
+            of_groups.first().and_then(|(_, value)| value(&row.setting)).unwrap_or_default();
+        placed.push((index_in(&mut groups, group), bar, row.figures));
+    }
+    let across = of_groups.first().map_or("", |(name, _)| name);
+    picture(title, SLIDE, |area| {
+        let legend_rows = u32::try_from(bars.len().div_ceil(LEGEND_COLUMNS))?.min(4);
+        let (legend, charts) = area.split_vertically(8 + 22 * legend_rows);
+        let cells =
+            legend.margin(8, 0, 84, 0).split_evenly((legend_rows.try_into()?, LEGEND_COLUMNS));
+        for (index, (name, cell)) in
+            bars.iter().zip(cells).enumerate().filter(|_| !of_bars.is_empty())
+        {
+            cell.draw(&Rectangle::new([(0, 2), (18, 14)], bar_colour(index).filled()))?;
+            cell.draw(&Text::new(name.as_str(), (24, 2), LABELS))?;
+        }
+        for (area, (name, value)) in charts.split_evenly((2, 3)).iter().zip(FIGURES) {
+            let heights =
+                placed.iter().filter_map(|(group, bar, it)| Some((*group, *bar, value(it)?)));
+            grouped_bars(area, [across, name], &groups, bars.len(), &heights.collect::<Vec<_>>())?;
+        }
+        Ok(())
+    })
+}
+
+/// Returns the index of a name, and adds it if it is new.
+fn index_in(names: &mut Vec<String>, name: String) -> usize {
+    names.iter().position(|own| *own == name).unwrap_or_else(|| {
+        names.push(name);
+        names.len() - 1
+    })
+}
+
+/// Draws bars, each given by its group, its place in that, and its height.
+fn grouped_bars(
+    area: &Area,
+    [across, up]: [&str; 2],
+    groups: &[String],
+    bars: usize,
+    heights: &[(usize, usize, f64)],
+) -> Result<()> {
+    let top = heights.iter().map(|(.., height)| *height).fold(0.01, f64::max);
+    // A bar is two units wide. Each group has one more unit on both sides.
+    let group = 2 * bars + 2;
+    let centres = (0..groups.len()).map(|index| index * group + group / 2).collect();
+    let columns = (0..groups.len() * group).with_key_points(centres);
+    let mut chart =
+        axes(area).y_label_area_size(84).build_cartesian_2d(columns, 0.0..1.15 * top)?;
+    chart
+        .configure_mesh()
+        .disable_x_mesh()
+        .max_light_lines(0)
+        .y_labels(6)
+        .label_style(LABELS)
+        .x_label_formatter(&|x| groups[x / group].clone())
+        .y_label_formatter(&|y| short_number(*y))
+        .x_desc(across)
+        .y_desc(up)
+        .draw()?;
+    let above = TextStyle::from(("sans-serif", 14)).pos(Pos::new(HPos::Center, VPos::Bottom));
+    for (index, bar, height) in heights {
+        let left = index * group + 2 * bar + 1;
+        let colour = bar_colour(*bar).filled();
+        chart.draw_series([Rectangle::new([(left, 0.0), (left + 2, *height)], colour)])?;
+        // More numbers would run into each other.
+        if heights.len() <= 8 {
+            chart.draw_series([Text::new(short_number(*height), (left + 1, *height), &above)])?;
+        }
+    }
+    Ok(())
+}
+
+fn short_number(number: f64) -> String {
+    let unit = match number {
+        ..1.0 => 100.0,
+        1.0..100.0 => 10.0,
+        _ => 1.0,
+    };
+    ((number * unit).round() / unit).to_string()
+}
+
+fn bar_colour(index: usize) -> RGBColor {
+    const COLOURS: [RGBColor; 8] = [
+        MEASURED,
+        RGBColor(230, 159, 0),
+        RGBColor(0, 158, 115),
+        RGBColor(204, 121, 167),
+        RGBColor(86, 180, 233),
+        RGBColor(213, 94, 0),
+        RGBColor(240, 228, 66),
+        RGBColor(90, 90, 90),
+    ];
+    COLOURS[index % COLOURS.len()]
 }
 
 fn curve(area: &Area, [across, up]: [&str; 2], points: Vec<(f64, f64)>) -> Result<()> {
@@ -93,10 +211,14 @@ fn axes<'a, 'b>(area: &'a Area<'b>) -> ChartBuilder<'a, 'a, SVGBackend<'b>> {
     builder
 }
 
-fn picture(title: &str, draw: impl FnOnce(&Area) -> Result<()>) -> Result<String> {
+fn picture(
+    title: &str,
+    size: (u32, u32),
+    draw: impl FnOnce(&Area) -> Result<()>,
+) -> Result<String> {
     let mut svg = String::new();
     {
-        let area = SVGBackend::with_string(&mut svg, SIZE).into_drawing_area();
+        let area = SVGBackend::with_string(&mut svg, size).into_drawing_area();
         area.fill(&WHITE)?;
         draw(&area.margin(8, 0, 0, 0).titled(title, ("sans-serif", 20))?)?;
         area.present()?;
@@ -106,3 +228,6 @@ fn picture(title: &str, draw: impl FnOnce(&Area) -> Result<()>) -> Result<String
 
 /// The width and the height of a picture, in pixels.
 const SIZE: (u32, u32) = (900, 440);
+const SLIDE: (u32, u32) = (1280, 720);
+
+const LEGEND_COLUMNS: usize = 4;

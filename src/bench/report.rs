@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use indicatif::HumanCount;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::bench::due::Pace;
@@ -21,11 +22,25 @@ pub(crate) struct BenchmarkReport<'a> {
     /// A description of the cluster.
     pub cluster: String,
     /// The results of the rounds.
-    pub rounds: &'a [Round],
+    pub rounds: Vec<Round>,
     /// A description of the monitor's work, if the plan includes a monitor.
     pub screen: Option<String>,
     /// Whether the benchmark was ended early.
     pub interrupted: bool,
+}
+
+/// The main results, for a row among other settings.
+/// A figure is `None` if no answer had it, or if the cluster runs elsewhere.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct Figures {
+    pub commands_per_second: f64,
+    /// The time from a request to its answer.
+    pub latency_p50_ms: Option<f64>,
+    pub latency_p99_ms: Option<f64>,
+    pub commit_p50_ms: Option<f64>,
+    pub fast_path_percent: Option<f64>,
+    pub messages_per_command: Option<f64>,
+    pub held_percent: Option<f64>,
 }
 
 /// The reported latencies, as percentiles.
@@ -104,7 +119,7 @@ impl BenchmarkReport<'_> {
 
     /// Returns how much an interrupted benchmark has measured.
     fn measured(&self) -> String {
-        match self.rounds {
+        match &self.rounds[..] {
             [round] => format!("{:.1} s", round.cluster.sample.time.as_secs_f64()),
             rounds => format!("{} rounds of {}", rounds.len(), self.plan.rounds),
         }
@@ -165,6 +180,33 @@ impl BenchmarkReport<'_> {
     /// Returns the median over the rounds of a figure from the replicas' statistics.
     fn statistic(&self, figure: impl Fn(&ReplicaStats) -> f64) -> Option<f64> {
         self.figure(CLUSTER, |it| it.stats.as_ref().map(&figure))
+    }
+
+    /// Returns the figures for a row among other settings, without digits that were not measured.
+    pub(crate) fn figures(&self) -> Figures {
+        let rounded = |figure: f64| (figure * 1000.0).round() / 1000.0;
+        // Without an answer, a latency of 0 would look like the best result.
+        let has_answers = self.rounds.iter().all(|round| round.cluster.sample.answered() > 0);
+        let scaled = |figure: Option<f64>, unit: f64| {
+            figure.filter(|_| has_answers).map(|it| rounded(it * unit))
+        };
+        let latency =
+            |percent| self.figure(CLUSTER, |it| Some(seconds(it.sample.percentile(percent))));
+        let commit = self.statistic(|stats| micros(COMMIT(stats).value_at_percentile(50.0)));
+        let throughput = self.figure(CLUSTER, |it| Some(it.sample.throughput()));
+        // The histograms have three significant digits.
+        let millis = |seconds: Option<f64>| {
+            scaled(seconds, 1000.0).and_then(|it| format!("{it:.2e}").parse().ok())
+        };
+        Figures {
+            commands_per_second: throughput.map_or(0.0, rounded),
+            latency_p50_ms: millis(latency(50.0)),
+            latency_p99_ms: millis(latency(99.0)),
+            commit_p50_ms: millis(commit),
+            fast_path_percent: scaled(self.statistic(|stats| path_share(stats, Path::Fast)), 100.0),
+            messages_per_command: scaled(self.statistic(messages), 1.0),
+            held_percent: scaled(self.statistic(held_share), 100.0),
+        }
     }
 
     /// Returns the report as JSON. Times are in microseconds.
@@ -305,7 +347,7 @@ fn micros(count: u64) -> f64 {
 }
 
 /// Formats a time with three digits and its unit.
-fn time(seconds: Option<f64>) -> String {
+pub(super) fn time(seconds: Option<f64>) -> String {
     let Some(seconds) = seconds else { return "–".to_owned() };
     let (value, unit) = match seconds {
         s if s < 1e-3 => (s * 1e6, "µs"),
@@ -322,7 +364,7 @@ fn time(seconds: Option<f64>) -> String {
 
 /// Formats a whole number with thousands separators.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a rate or a count")]
-fn grouped(number: f64) -> String {
+pub(super) fn grouped(number: f64) -> String {
     HumanCount(number.round() as u64).to_string()
 }
 

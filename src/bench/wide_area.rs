@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use crate::bench::Measurement;
 use crate::bench::due::{Pace, mean_interval};
 use crate::bench::load::{Limit, Load};
+use crate::bench::sample::Sample;
 use epaxos_core::script::topology::{name_of, to_words};
 use epaxos_core::sim::closed_loop::ClosedLoop;
 use epaxos_observe::network::topology::Topology;
@@ -53,13 +55,13 @@ pub struct SiteResult {
     pub single_leader_ms: f64,
 }
 
-/// Applies a load in virtual time. Returns the statistics of each replica after the
-/// warm-up. Ends early when `is_ended` returns true.
+/// Applies a load in virtual time, and measures it after the warm-up. Tells `is_ended` how many percent are done,
+/// and ends early when that returns true.
 pub fn measure_virtually(
     options: &ClusterOptions,
     load: &Load,
-    is_ended: impl Fn() -> bool,
-) -> Result<Vec<ReplicaStats>, StartError> {
+    is_ended: impl Fn(u64) -> bool,
+) -> Result<Measurement, StartError> {
     let Limit::Time(duration) = load.limit else { unreachable!("virtual time has a duration") };
     let config = options.config(vec![String::new(); options.replicas])?;
     let conditions = options.network_conditions();
@@ -78,23 +80,32 @@ pub fn measure_virtually(
     let mut operations = load.workload.operations_of_all(clients);
     let mut operation = |client: usize| operations[client].next_operation();
     let mut stats = vec![ReplicaStats::default(); options.replicas];
+    let mut sample = Sample::default();
     let mut now = Time::default();
-    for (end, counts) in [(now + load.warm_up, false), (now + load.warm_up + duration, true)] {
+    let begin = now + load.warm_up;
+    let last = begin + duration;
+    for (end, counts) in [(begin, false), (last, true)] {
         cluster.held.fill(0);
-        while now < end && !is_ended() {
+        cluster.sent.fill(0);
+        while now < end && !is_ended(now.0 / last.0.div_ceil(100)) {
             now = end.min(now + Duration::from_millis(100));
             cluster.run_until(now, &mut operation, &mut |leader, reply| {
                 if counts {
                     stats[leader.index()].answer(reply);
+                    // The client is at the site of its replica.
+                    sample
+                        .record(reply.execute_latency.or(reply.commit_latency).unwrap_or_default());
                 }
             });
         }
     }
-    for (stats, held) in stats.iter_mut().zip(cluster.held) {
+    sample.time = now.since(begin);
+    for (index, stats) in stats.iter_mut().enumerate() {
         stats.flush();
-        stats.held = held;
+        stats.held = cluster.held[index];
+        stats.messages = cluster.sent[index];
     }
-    Ok(stats)
+    Ok(Measurement::new(sample, Duration::ZERO, stats))
 }
 
 impl WideAreaReport {

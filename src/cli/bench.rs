@@ -1,24 +1,23 @@
 //! `epaxos-tui bench`: measures a cluster under load.
 
+mod bar;
+mod cases;
+
 use std::io::Write;
-use std::sync::Mutex;
-use std::time::Duration;
+use std::path::Path;
 
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-use tokio_util::sync::CancellationToken;
 
-use crate::bench::due::Pace;
-use crate::bench::load::{CallMode, Limit, Load};
 use crate::bench::report::{BenchmarkReport, held_note, held_share};
+use crate::bench::settings::{self, Grid, Row};
 use crate::bench::wide_area::{WideAreaReport, measure_virtually};
 use crate::bench::workload::Workload;
-use crate::bench::{BenchmarkPlan, BenchmarkStage, BenchmarkTarget};
-use crate::bench::{cleanup, plot};
-use crate::cli::arguments::bench::{BenchArguments, CallKindArgument};
-use crate::cli::cluster_options::{cluster_options, read_config};
-use crate::cli::error::UsageError;
+use crate::bench::{BenchmarkTarget, Round, cleanup, plot};
+use crate::cli::arguments::bench::BenchArguments;
+use crate::cli::bench::bar::Bar;
+use crate::cli::bench::cases::Case;
+use crate::cli::cluster_options::read_config;
 use crate::cli::files::open_output;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::monitored_cluster::BenchmarkMonitor;
@@ -28,41 +27,106 @@ use crate::cli::{attach, resources, terminal};
 use crate::tui::headless::HeadlessReport;
 use epaxos_files::output::OutputFile;
 use epaxos_files::streams;
-use epaxos_protocol::replica::HOLD_AFTER;
+use epaxos_observe::text::time::time_word;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;
-use epaxos_server::net::formats::limits::VALUE_MAX;
 use epaxos_server::replica::stats::ReplicaStats;
 
-/// Runs the measurement, shows its progress, and prints a report.
+/// Takes the measurements, shows their progress, and prints a report.
 pub(crate) fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
-    let mut options = cluster_options(arguments.replicas, REPLICAS_DEFAULT, &arguments.behaviour)?;
-    options.hold_after = arguments.behaviour.hold_after(Some(HOLD_AFTER));
-    options.data.clone_from(&arguments.data);
-    let mut plan = plan(arguments, options.topology.as_ref().map(|_| options.replicas))?;
-    plan.load.credentials = arguments.tls.credentials()?;
-    if arguments.config.is_some() || arguments.data.is_some() {
-        // This store may have keys of its own.
-        plan.load.workload.prefix = format!("bench-{:08x}/", getrandom::u32()?);
+    let cases = cases::all(arguments)?;
+    if !arguments.virtual_time {
+        resources::require(cases.iter().map(|case| files(arguments, case)).max().unwrap_or(0), 0)?;
     }
-    let plot = arguments.plot.as_deref().map(|file| open_output("--plot", file)).transpose()?;
-    let output = BenchOutput { json: arguments.json, plot };
-    if options.topology.is_none() || !arguments.virtual_time {
-        return measure(arguments, &options, &plan, output);
-    }
+    let open = |role, file: Option<&Path>| file.map(|file| open_output(role, file)).transpose();
+    let output = BenchOutput {
+        json: arguments.json,
+        plot: open("--plot", arguments.plot.as_deref())?,
+        csv: open("--csv", arguments.csv.as_deref())?,
+    };
     let interrupt = Interrupt::listen()?;
-    let stats = measure_virtually(&options, &plan.load, || interrupt.interrupted().is_some())?;
-    // Steps take no virtual time, so no two requests wait together.
-    let options = ClusterOptions { batch: false, ..options };
-    let clients = arguments.in_flight.unwrap_or(plan.load.clients);
-    output.sites(&stats, &options, (&plan.load.workload, clients), "in virtual time")?;
+    match &cases[..] {
+        // Virtual time has no transport and no CPU time to report, so only sites need more than a row.
+        [case] if !arguments.virtual_time || case.options.topology.is_some() => {
+            report_one(arguments, case, &interrupt, output)?;
+        }
+        cases => report_rows(arguments, cases, &interrupt, output)?,
+    }
     Ok(interrupt.check()?)
+}
+
+/// Prints all that is known about one setting.
+fn report_one(
+    arguments: &BenchArguments,
+    case: &Case,
+    interrupt: &Interrupt,
+    output: BenchOutput,
+) -> anyhow::Result<()> {
+    let report = measure(arguments, case, String::new(), interrupt)?;
+    let Some(first) = report.rounds.first().map(|round| &round.cluster) else {
+        writeln!(streams::stderr(), "epaxos-tui: interrupted before the first result").ok();
+        return Ok(());
+    };
+    let rows = [Row { setting: case.setting(), figures: report.figures() }];
+    if case.options.topology.is_none() {
+        let draw = || plot::load(&report.cluster, &first.sample);
+        return output.write(&report.table(), &report.to_json(), &rows, draw);
+    }
+    let load = &case.plan.load;
+    let (clients, how) = if arguments.virtual_time {
+        (arguments.in_flight.first().copied().unwrap_or(load.clients), "in virtual time")
+    } else {
+        (load.clients, "on gRPC")
+    };
+    output.sites(&first.by_replica, &case.options, (&load.workload, clients), how, &rows)
+}
+
+/// Prints a row for each setting, as soon as it is measured.
+fn report_rows(
+    arguments: &BenchArguments,
+    cases: &[Case],
+    interrupt: &Interrupt,
+    output: BenchOutput,
+) -> anyhow::Result<()> {
+    let grid = Grid::of(&cases.iter().map(Case::setting).collect::<Vec<_>>());
+    let how = if arguments.virtual_time { "In virtual time" } else { "On gRPC" };
+    let sites = arguments.behaviour.topology.as_ref().map(|it| format!(" at {}", it.display()));
+    let title = format!("{how}{}: {}", sites.unwrap_or_default(), grid.fixed);
+    // A closed pipe must not cost the files. The end reports it.
+    let show = |text: String| if arguments.json { Ok(()) } else { print(&text) };
+    let mut printed = show(format!("{title}\n\n{}", grid.heading()));
+    let mut rows = Vec::new();
+    let mut failure = Ok(());
+    for (number, case) in (1..).zip(cases) {
+        let setting = case.setting();
+        let name =
+            format!("{number}/{} {} ", cases.len(), settings::describe(&grid.varied, &setting));
+        let figures = match measure(arguments, case, name, interrupt) {
+            // A shorter measurement could not be compared with the others.
+            Ok(_) if interrupt.interrupted().is_some() => break,
+            Ok(report) => report.figures(),
+            Err(error) => {
+                failure = Err(error);
+                break;
+            }
+        };
+        rows.push(Row { setting, figures });
+        printed = printed.and_then(|()| show(grid.row(&Row { setting, figures })));
+    }
+    if !rows.is_empty() {
+        let held = rows.iter().filter_map(|row| row.figures.held_percent).fold(0.0, f64::max);
+        let note = if held > 0.0 { HELD } else { "" };
+        let json = json!({ "rows": rows, "interrupted": interrupt.interrupted().is_some() });
+        output.write(note, &json, &rows, || plot::settings(&title, &grid, &rows))?;
+    }
+    failure.and(printed.map_err(Into::into))
 }
 
 /// The forms in which the arguments request the result.
 struct BenchOutput {
     json: bool,
     plot: Option<OutputFile>,
+    csv: Option<OutputFile>,
 }
 
 impl BenchOutput {
@@ -73,6 +137,7 @@ impl BenchOutput {
         options: &ClusterOptions,
         (workload, clients): (&Workload, usize),
         how: &str,
+        rows: &[Row],
     ) -> anyhow::Result<()> {
         let Workload { conflict, keys, zipf, .. } = *workload;
         let topology = options.topology.as_deref().expect("only a topology has sites");
@@ -110,17 +175,21 @@ impl BenchOutput {
         if differs {
             conflicts.push_str(" (published: with --single-acceptor)");
         }
-        self.write(&table, &json, || plot::sites(&report, &conflicts))
+        self.write(&table, &json, rows, || plot::sites(&report, &conflicts))
     }
 
     fn write(
         self,
         table: &str,
         json: &Value,
+        rows: &[Row],
         draw: impl FnOnce() -> anyhow::Result<String>,
     ) -> anyhow::Result<()> {
-        // A closed pipe must not cost the picture.
+        // A closed pipe must not cost the files.
         let printed = if self.json { print(&format!("{json}\n")) } else { print(table) };
+        if let Some(file) = self.csv {
+            file.write(&settings::csv(rows)?)?;
+        }
         if let Some(file) = self.plot {
             file.write(draw()?.as_bytes())?;
         }
@@ -128,26 +197,46 @@ impl BenchOutput {
     }
 }
 
-/// Measures a cluster on gRPC.
-fn measure(
+/// Takes one measurement. `name` stands beside the progress bar.
+fn measure<'a>(
     arguments: &BenchArguments,
-    options: &ClusterOptions,
-    plan: &BenchmarkPlan,
-    output: BenchOutput,
-) -> anyhow::Result<()> {
-    let clusters = 1 + u64::from(arguments.compare_transport) + u64::from(arguments.watch);
-    let cluster_files = embedded_files(options.replicas, options.data.is_some());
-    let files = clusters * (cluster_files + 2 * plan.load.clients as u64);
+    case: &'a Case,
+    name: String,
+    interrupt: &Interrupt,
+) -> anyhow::Result<BenchmarkReport<'a>> {
+    if !arguments.virtual_time {
+        return measure_on_grpc(arguments, case, &Bar::new(name), interrupt);
+    }
+    let bar = terminal::progress_bar()?.with_message(name);
+    bar.set_length(100);
+    let cluster = measure_virtually(&case.options, &case.plan.load, |percent| {
+        bar.set_position(percent);
+        interrupt.interrupted().is_some()
+    })?;
+    Ok(BenchmarkReport {
+        plan: &case.plan,
+        cluster: String::new(),
+        rounds: vec![Round { cluster, watched: None, bare: None }],
+        screen: None,
+        interrupted: interrupt.interrupted().is_some(),
+    })
+}
+
+fn measure_on_grpc<'a>(
+    arguments: &BenchArguments,
+    case: &'a Case,
+    bar: &Bar,
+    interrupt: &Interrupt,
+) -> anyhow::Result<BenchmarkReport<'a>> {
+    let plan = &case.plan;
+    let files = files(arguments, case);
     let runtime = resources::runtime(files)?;
     // The monitored cluster runs on separate threads from the clients. For a fair comparison, the
     // other cluster needs separate threads too.
     let cluster_runtime = arguments.watch.then(|| resources::runtime(files)).transpose()?;
-    let (target, cluster) =
-        target(arguments, options, cluster_runtime.as_ref().unwrap_or(&runtime))?;
-    let monitor = arguments.watch.then(|| monitor(arguments, options));
+    let (target, cluster) = target(arguments, case, cluster_runtime.as_ref().unwrap_or(&runtime))?;
+    let monitor = arguments.watch.then(|| monitor(arguments, case));
     let (mut monitor, monitored) = monitor.transpose()?.unzip();
-    let interrupt = Interrupt::listen()?;
-    let bar = Bar::new();
     let (rounds, removed) = runtime.block_on(async {
         let shown = tokio::spawn(bar.clone().keep_showing(plan.load.limit));
         let ended = tokio::spawn(bar.clone().end_with(interrupt.token()));
@@ -170,34 +259,25 @@ fn measure(
         }
         (rounds, removed)
     });
-    bar.0.1.finish_and_clear();
+    bar.clear();
     if let Err(error) = removed {
         notify(&format!("epaxos-tui: warning: {error:#}"));
     }
     let drawn = monitor.as_mut().map(BenchmarkMonitor::end).transpose()?;
-    let rounds = rounds?;
-    let (screen, interrupted) = (drawn.map(screen_summary), interrupt.interrupted());
-    let is_interrupted = interrupted.is_some();
-    if rounds.is_empty() {
-        writeln!(streams::stderr(), "epaxos-tui: interrupted before the first result").ok();
-        return Ok(interrupt.check()?);
-    }
-    let report =
-        BenchmarkReport { plan, cluster, rounds: &rounds, screen, interrupted: is_interrupted };
-    let first = &rounds[0].cluster;
-    if options.topology.is_some() {
-        output.sites(
-            &first.by_replica,
-            options,
-            (&plan.load.workload, plan.load.clients),
-            "on gRPC",
-        )?;
-    } else {
-        output.write(&report.table(), &report.to_json(), || {
-            plot::load(&report.cluster, &first.sample)
-        })?;
-    }
-    Ok(interrupt.check()?)
+    Ok(BenchmarkReport {
+        plan,
+        cluster,
+        rounds: rounds?,
+        screen: drawn.map(screen_summary),
+        interrupted: interrupt.interrupted().is_some(),
+    })
+}
+
+/// Returns the number of files that a measurement on gRPC opens.
+fn files(arguments: &BenchArguments, Case { options, plan, .. }: &Case) -> u64 {
+    let clusters = 1 + u64::from(arguments.compare_transport) + u64::from(arguments.watch);
+    let cluster_files = embedded_files(options.replicas, options.data.is_some());
+    clusters * (cluster_files + 2 * plan.load.clients as u64)
 }
 
 /// Describes the work of the monitor's screen.
@@ -211,36 +291,38 @@ fn screen_summary(HeadlessReport { frames, behind, steps, skipped }: HeadlessRep
 /// Returns the monitor for `--watch`, and the cluster that it watches.
 fn monitor(
     arguments: &BenchArguments,
-    options: &ClusterOptions,
+    case: &Case,
 ) -> anyhow::Result<(BenchmarkMonitor, BenchmarkTarget)> {
     match &arguments.config {
         Some(path) => Ok(BenchmarkMonitor::attached(attach::options(
-            &read_config(path, arguments.replicas)?,
+            &read_config(path, case.requested)?,
             &arguments.tls,
             true,
         )?)),
-        None => BenchmarkMonitor::embedded(options),
+        None => BenchmarkMonitor::embedded(&case.options),
     }
 }
 
 /// Returns the cluster to measure and its description. Starts the cluster unless it runs already.
 fn target(
     arguments: &BenchArguments,
-    options: &ClusterOptions,
+    case: &Case,
     runtime: &Runtime,
 ) -> anyhow::Result<(BenchmarkTarget, String)> {
-    if let Some(path) = &arguments.config {
-        let addresses = read_config(path, arguments.replicas)?.addresses();
+    if let Some((addresses, path)) = case.running.as_ref().zip(arguments.config.as_ref()) {
         let description = format!("{} replicas of {}", addresses.len(), path.display());
-        return Ok((BenchmarkTarget::Running(addresses), description));
+        return Ok((BenchmarkTarget::Running(addresses.clone()), description));
     }
+    let options = &case.options;
+    let delay = options.delay.map(|delay| format!(", {} per message", time_word(delay)));
     let description = format!(
-        "{} replicas in this process, {}, {}, {}, answers on {}",
+        "{} replicas in this process, {}, {}, {}, answers on {}{}",
         options.replicas,
         if options.thrifty { "thrifty" } else { "not thrifty" },
         batching(options),
         if options.data.is_some() { "on disk" } else { "in memory" },
         arguments.behaviour.reply_on.name(),
+        delay.unwrap_or_default(),
     );
     let cluster = EmbeddedCluster::start(options, None, runtime.handle())?;
     Ok((BenchmarkTarget::Embedded(cluster), description))
@@ -250,149 +332,10 @@ fn batching(options: &ClusterOptions) -> &'static str {
     if options.batch { "batched" } else { "not batched" }
 }
 
-/// Returns the plan of the measurement. Rejects impossible combinations of arguments.
-/// `sites` is the size of the topology, if any.
-fn plan(arguments: &BenchArguments, sites: Option<usize>) -> Result<BenchmarkPlan, UsageError> {
-    let usual_clients = sites.map_or(CLIENTS_DEFAULT, |sites| sites * CLIENTS_PER_SITE);
-    let (in_flight, seconds) = match sites {
-        None => (100, 3),
-        Some(_) => (
-            arguments.clients.unwrap_or(usual_clients),
-            if arguments.virtual_time { 120 } else { 20 },
-        ),
-    };
-    let in_flight = arguments.in_flight.unwrap_or(in_flight);
-    let pace = match (arguments.rate, in_flight) {
-        (Some(rate), _) => Pace::Rate(rate),
-        (None, max) => Pace::InFlight { max: max as u64, think: arguments.think },
-    };
-    let clients = arguments.clients.unwrap_or(match pace {
-        Pace::InFlight { .. } => in_flight.min(usual_clients),
-        Pace::Rate(_) => usual_clients,
-    });
-    if arguments.rate.is_none() && in_flight < clients {
-        return Err(UsageError(format!("{clients} clients need --in-flight {clients} or more")));
-    }
-    if arguments.value_size > VALUE_MAX {
-        let size = arguments.value_size;
-        let message = format!("--value-size {size} exceeds the maximum of {VALUE_MAX} bytes");
-        return Err(UsageError(message));
-    }
-    if arguments.tls.ca.is_some() && (arguments.config.is_none() || arguments.compare_transport) {
-        // The replicas in this process and the bare transport have no certificates.
-        let message = "--tls-ca needs --config, and does not work with --compare-transport";
-        return Err(UsageError(message.to_owned()));
-    }
-    let compared = arguments.compare_transport || arguments.watch;
-    let rounds = if compared { ROUNDS_COMPARED } else { 1 };
-    Ok(BenchmarkPlan {
-        load: Load {
-            clients,
-            call: match arguments.call {
-                CallKindArgument::Unary => CallMode::Unary,
-                CallKindArgument::Stream => CallMode::Stream,
-            },
-            pace,
-            bare: false,
-            credentials: None,
-            workload: Workload {
-                prefix: String::new(),
-                value_size: arguments.value_size,
-                keys: arguments.keys,
-                conflict: arguments.conflict,
-                zipf: arguments.zipf,
-                reads: arguments.reads,
-                seed: arguments.behaviour.seed,
-            },
-            warm_up: arguments.warm_up,
-            limit: match arguments.count {
-                Some(count) => Limit::Count(count),
-                None => Limit::Time(arguments.duration.unwrap_or(Duration::from_secs(seconds))),
-            },
-        },
-        compare: arguments.compare_transport,
-        rounds: arguments.rounds.unwrap_or(rounds),
-    })
-}
-
-/// A progress bar for the current stage of the measurement.
-#[derive(Clone)]
-struct Bar(std::sync::Arc<(Mutex<Option<BenchmarkStage>>, ProgressBar)>);
-
-impl Bar {
-    fn new() -> Self {
-        let bar = ProgressBar::no_length();
-        if !terminal::shows_progress() {
-            bar.set_draw_target(ProgressDrawTarget::hidden());
-        }
-        let style = ProgressStyle::with_template("{bar:30} {msg}");
-        bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
-        Self(std::sync::Arc::new((Mutex::new(None), bar)))
-    }
-
-    fn enter(&self, stage: BenchmarkStage) {
-        self.0.1.reset();
-        *self.0.0.lock().expect("no panic with the lock") = Some(stage);
-    }
-
-    /// Ends the current stage early.
-    fn end(&self) {
-        if let Some(stage) = &*self.0.0.lock().expect("no panic with the lock") {
-            stage.progress.stop();
-        }
-    }
-
-    /// Ends the current stage early when `ended` is cancelled.
-    async fn end_with(self, ended: CancellationToken) {
-        ended.cancelled().await;
-        self.end();
-    }
-
-    /// Updates the bar until the task is aborted.
-    async fn keep_showing(self, limit: Limit) {
-        let length = match limit {
-            Limit::Time(time) => time.as_millis().try_into().unwrap_or(u64::MAX),
-            Limit::Count(count) => count,
-        };
-        self.0.1.set_length(length);
-        let mut last = 0;
-        loop {
-            tokio::time::sleep(TICK).await;
-            let Some(stage) = self.0.0.lock().expect("no panic with the lock").clone() else {
-                continue;
-            };
-            let answered = stage.progress.answered();
-            match limit {
-                Limit::Count(_) => self.0.1.set_position(answered),
-                // Answers during the warm-up do not count.
-                Limit::Time(_) if answered > 0 => {
-                    self.0.1.inc(TICK.as_millis().try_into().unwrap_or(0));
-                }
-                Limit::Time(_) => {}
-            }
-            let rate = answered.saturating_sub(last) * TICKS_A_SECOND;
-            last = answered;
-            self.0.1.set_message(format!("round {}, {}: {rate}/s", stage.round, stage.what));
-        }
-    }
-}
-
-/// The time between updates of the bar.
-const TICK: Duration = Duration::from_millis(1000 / TICKS_A_SECOND);
-const TICKS_A_SECOND: u64 = 10;
-
-/// The number of replicas without `--replicas`.
-const REPLICAS_DEFAULT: usize = 3;
-
-/// The number of clients without `--clients`.
-const CLIENTS_DEFAULT: usize = 6;
-
-/// The same for each site of a topology, as in the published measurements.
-const CLIENTS_PER_SITE: usize = 10;
-
-/// The number of rounds with `--compare-transport` or `--watch`.
-const ROUNDS_COMPARED: usize = 5;
-
 /// The remark below a table whose published figures count on another rule.
 const SINGLE_ACCEPTOR: &str =
     "The published figures need --single-acceptor: without it, a conflict takes two round trips.\n";
+
+/// The remark below rows in which the leaders have held commands back.
+const HELD: &str =
+    "\nLeaders held some commands back, and batched them (--hold-after). That saves messages.\n";

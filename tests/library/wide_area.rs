@@ -39,7 +39,7 @@ fn sites(options: &ClusterOptions, conflict: f64) -> Vec<SiteResult> {
         warm_up: Duration::from_secs(1),
         limit: Limit::Time(Duration::from_secs(scaled(20))),
     };
-    let stats = measure_virtually(options, &load, || false).unwrap();
+    let stats = measure_virtually(options, &load, |_| false).unwrap().by_replica;
     WideAreaReport::new(options.topology.as_ref().unwrap(), conflict, &stats).sites
 }
 

@@ -3,6 +3,7 @@
 mod accidents;
 mod attach;
 mod backup;
+mod bench_lists;
 mod challenges;
 mod classes;
 mod cli;

@@ -37,6 +37,8 @@ pub struct ClosedLoop {
     requests: Vec<u64>,
     /// How many of them it has held back.
     pub held: Vec<u64>,
+    /// The number of messages that each replica has sent.
+    pub sent: Vec<u64>,
     /// The number of timers that have fired. Without faults, none should.
     pub timeouts: u64,
 }
@@ -70,6 +72,7 @@ impl ClosedLoop {
             waiting: BTreeMap::new(),
             requests: vec![0; config.replicas()],
             held: vec![0; config.replicas()],
+            sent: vec![0; config.replicas()],
             timeouts: 0,
         };
         for client in 0..clients {
@@ -130,6 +133,7 @@ impl ClosedLoop {
             for effect in self.apply(replica, input, now) {
                 match effect {
                     Effect::Send(envelope) => {
+                        self.sent[replica.index()] += 1;
                         let delay = self.conditions.delay_of(&envelope).unwrap_or_default();
                         let delay = delay.max(Duration::from_micros(1));
                         self.schedule(now + delay, Arrival::Message(envelope));

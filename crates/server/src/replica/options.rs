@@ -17,7 +17,7 @@ use crate::storage::error::StorageError;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::filter::Filter;
-use epaxos_observe::network::links::Delay;
+use epaxos_observe::network::links::{Delay, PerLink};
 use epaxos_observe::network::topology::Topology;
 use epaxos_protocol::replica::{
     ASK_AFTER, HOLD_AFTER, Options as ReplicaOptions, ReplyOn, Timeouts,
@@ -57,6 +57,8 @@ pub struct ClusterOptions {
     pub resumes_snapshots: bool,
     /// The sites of the replicas. The gates delay each message by the distance.
     pub topology: Option<Arc<Topology>>,
+    /// The time that every message between replicas takes.
+    pub delay: Option<Duration>,
     /// Whether waiting proposals form batches.
     pub batch: bool,
     /// Whether the commands of the monitor or the script get one instance each even so. A burst of more
@@ -133,6 +135,7 @@ impl ClusterOptions {
             hold_after: None,
             resumes_snapshots: false,
             topology: None,
+            delay: None,
             batch: false,
             separate_commands: false,
             reply_on: ReplyOn::default(),
@@ -162,9 +165,12 @@ impl ClusterOptions {
         let commits = Filter { kind: Some(MessageKind::Commit), ..Filter::default() };
         let delay = self.commit_delay.map(|delay| (commits, Delay::fixed(delay)));
         let delays = delay.into_iter().collect();
+        let mut link_delays = PerLink::default();
+        link_delays.set(None, Delay::fixed(self.delay.unwrap_or_default()));
         NetworkConditions {
             paused: self.paused,
             delays,
+            link_delays,
             topology: self.topology.clone(),
             seed: self.seed,
             ..NetworkConditions::default()
