@@ -3,12 +3,16 @@
 //! requests, and statistics.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use crate::timeline::equivalence::are_equivalent;
 use epaxos_analysis::explain::sentence;
 use epaxos_observe::events::cluster_event::Effect;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::metrics::series::{Series, Stage};
+use epaxos_observe::text::count::ratio;
+use epaxos_observe::text::time::short_time;
 use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::terms::command::Outcome;
@@ -23,6 +27,8 @@ pub struct Comparison {
     pub diverged_at: Option<EntryId>,
     /// What happens there in each run, as a sentence. None if the run is over.
     pub at_divergence: [Option<String>; 2],
+    /// The figures of the dashboard, over the whole of each run.
+    pub figures: Vec<ComparisonRow>,
     /// The compared values: of the whole run first, then of each instance.
     pub rows: Vec<ComparisonRow>,
     /// The entries from the divergence on, each as one line of text. None if the run is
@@ -66,7 +72,14 @@ pub fn compare(runs: [&View; 2]) -> Comparison {
     let first = diverged_at.unwrap_or(end);
     let last = end.min(first.saturating_add(ENTRIES_MAX));
     let entries = (first..last).map(|id| runs.map(|view| first_line(view, id))).collect();
-    Comparison { diverged_at, at_divergence, rows, entries, more: end - last }
+    Comparison {
+        diverged_at,
+        at_divergence,
+        figures: figures(runs),
+        rows,
+        entries,
+        more: end - last,
+    }
 }
 
 /// Describes the step of each run at an entry that differs. If both sentences are equal, adds the
@@ -115,6 +128,30 @@ fn row(
     value: impl Fn(&View) -> String,
 ) -> ComparisonRow {
     ComparisonRow { instance, label, values: runs.map(value) }
+}
+
+fn figures(runs: [&View; 2]) -> Vec<ComparisonRow> {
+    let of = |label, value: &dyn Fn(&Series) -> Option<String>| {
+        row(None, label, runs, |view| value(&view.series).unwrap_or_else(|| "–".to_owned()))
+    };
+    let answers = |series: &Series| series.total().reached(Stage::Answer);
+    let latency = |label, percent, stage| {
+        of(label, &|it| it.total().percentile(percent, stage).map(short_time))
+    };
+    vec![
+        of("answers", &|it| Some(answers(it).to_string())),
+        of("answers/s", &|it| {
+            // A shorter time would turn a few typed commands into thousands per second.
+            let span = it.present().saturating_sub(it.first_commit()?).max(Duration::from_secs(1));
+            Some(ratio(answers(it) * 1_000, span.as_millis().try_into().ok()?))
+        }),
+        of("waiting or failed", &|it| Some((it.waiting()? + it.total().failures).to_string())),
+        latency("answer p50", 50, Stage::Answer),
+        latency("answer p99", 99, Stage::Answer),
+        latency("commit p50", 50, Stage::Commit(None)),
+        of("fast path share", &|it| Some(format!("{}%", it.total().fast_percent()?))),
+        of("messages per command", &|it| Some(ratio(it.total().messages, it.total().committed()))),
+    ]
 }
 
 fn run_rows(runs: [&View; 2]) -> Vec<ComparisonRow> {
@@ -220,4 +257,4 @@ fn instance_rows(
 }
 
 /// How many entries a comparison lists.
-const ENTRIES_MAX: u64 = 1000;
+const ENTRIES_MAX: u64 = 40;

@@ -23,6 +23,17 @@ fn plural(thing: &str) -> String {
     }
 }
 
+/// Formats a quotient with a few digits.
+#[expect(clippy::cast_precision_loss, reason = "a ratio is shown to a few digits")]
+pub fn ratio(amount: u64, per: u64) -> String {
+    match amount as f64 / per as f64 {
+        _ if per == 0 => "-".to_owned(),
+        ratio @ (0.0 | 100.0..) => format!("{ratio:.0}"),
+        ratio @ ..0.1 => format!("{ratio:.3}"),
+        ratio => format!("{ratio:.1}"),
+    }
+}
+
 /// Formats a size limit: `16 MiB`, `1 GiB`.
 pub fn size(bytes: u64) -> String {
     if bytes >= 1 << 30 && bytes.is_multiple_of(1 << 30) {

@@ -218,14 +218,22 @@ fn compare_names_the_divergence_of_two_branches() {
 }
 
 #[test]
-fn compare_begins_with_the_differences() {
+fn compare_begins_with_the_figures_and_then_the_differences() {
     let lines = ["burst 60 keys=60", "settle", "pause", "put x 1 @R0", "put x 2 @R4"];
     let mut user = User::with(ScriptedCluster::after(&lines), LARGE);
     let steps = live_len(&user);
     command(&mut user, "step all");
     command(&mut user, &format!("what-if #{steps} delay as late"));
     let screen = command(&mut user, "compare");
-    assert!(screen.contains("R4.12 put x 2") && screen.contains("≠ path"), "{screen}");
+    let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(words.contains("│whole run main late │ │answers 62 62 │"), "{screen}");
+    assert!(words.contains("fast path share 98% 97%"), "{screen}");
+    assert!(screen.contains("R0.12 put x 1") && screen.contains("≠ path"), "{screen}");
+    user.press(":");
+    user.type_in("compare");
+    user.press("Enter PgDn");
+    let screen = user.text();
+    assert!(screen.contains("R4.12 put x 2"), "{screen}");
     assert!(screen.contains("60 identical instances: R0.0 R0.1 "), "{screen}");
 }
 

@@ -70,6 +70,14 @@ impl Tally {
         self.commands.iter().sum()
     }
 
+    /// Returns the share of the fast path. Only all commands make 100, and only none make 0.
+    pub fn fast_percent(&self) -> Option<u64> {
+        let fast = self.commands[Path::Fast as usize];
+        let all = self.committed();
+        let percent = (100 * fast + all / 2).checked_div(all)?;
+        Some(if fast == 0 || fast == all { percent } else { percent.clamp(1, 99) })
+    }
+
     /// Returns the number of commands that have reached a stage.
     pub fn reached(&self, stage: Stage) -> u64 {
         self.reached[stage.columns()].iter().sum()

@@ -50,10 +50,11 @@ pub(super) fn compare_branches(
     Ok(())
 }
 
-/// Formats the comparison in two columns: the first step that differs, the values that differ, one line
-/// for all that is identical, and the later steps.
+/// Formats the comparison in two columns: the figures, the first step that differs, the values that differ, one
+/// line for all that is identical, and the later steps.
 fn lines(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<String> {
-    let mut lines = divergence(comparison, names);
+    let mut lines = figures(comparison, names);
+    lines.extend(divergence(comparison, names));
     let label = 21;
     let column = width.saturating_sub(label + 4) / 2;
     let fit = |words: &str| text::left(&text::cut(words, column), column);
@@ -70,6 +71,10 @@ fn lines(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<Stri
     if !different.is_empty() {
         lines.extend([String::new(), line(" ", "≠ marks a difference", names)]);
     }
+    let is_instance = |rows: &&[ComparisonRow]| rows[0].instance.is_some();
+    let more =
+        different.iter().filter(|rows| is_instance(rows)).count().saturating_sub(INSTANCES_MAX);
+    different.truncate(different.len() - more);
     for rows in different {
         let (differing, equal): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row.differs());
         if let Some(id) = rows[0].instance {
@@ -82,8 +87,9 @@ fn lines(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<Stri
             lines.push(text::cut(&format!("  identical: {}", equal.join(", ")), width));
         }
     }
+    lines.extend(more_instances(more));
     let same: Vec<_> = same.iter().filter_map(|rows| Some(rows[0].instance?.to_string())).collect();
-    if !same.is_empty() && lines.len() > 1 {
+    if !same.is_empty() && comparison.diverged_at.is_some() {
         let folded = format!("{}: {}", counted(same.len(), "identical instance"), same.join(" "));
         lines.extend([String::new(), text::cut(&folded, width)]);
     }
@@ -93,16 +99,21 @@ fn lines(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<Stri
 
 /// Formats the comparison without columns, so that no value is cut.
 fn sentences(comparison: &Comparison, names: &[String; 2]) -> Vec<String> {
-    let mut lines = divergence(comparison, names);
-    for ComparisonRow { instance, label, values, .. } in
-        comparison.rows.iter().filter(|row| row.differs())
-    {
+    let mut lines = figures(comparison, names);
+    lines.extend(divergence(comparison, names));
+    let different: Vec<_> = comparison.rows.iter().filter(|row| row.differs()).collect();
+    let mut instances: Vec<_> = different.iter().filter_map(|row| row.instance).collect();
+    instances.dedup();
+    let unlisted = instances.split_off(instances.len().min(INSTANCES_MAX));
+    let is_listed = |row: &&ComparisonRow| row.instance.is_none_or(|id| instances.contains(&id));
+    for ComparisonRow { instance, label, values, .. } in different.into_iter().filter(is_listed) {
         let instance = instance.map(|id| format!("{id} ")).unwrap_or_default();
         lines.push(format!(
             "{instance}{label}: {} in {}; {} in {}",
             values[0], names[0], values[1], names[1]
         ));
     }
+    lines.extend(more_instances(unlisted.len()));
     let Some(at) = comparison.diverged_at else { return lines };
     for (side, name) in names.iter().enumerate() {
         let steps = comparison.entries.iter().map_while(|both| both[side].as_ref());
@@ -110,6 +121,27 @@ fn sentences(comparison: &Comparison, names: &[String; 2]) -> Vec<String> {
     }
     lines.extend((comparison.more > 0).then(|| format!("and {} more", comparison.more)));
     lines
+}
+
+/// Formats the figures of the dashboard side by side, and ends with an empty line.
+fn figures(comparison: &Comparison, names: &[String; 2]) -> Vec<String> {
+    let rows = comparison.figures.iter().map(|row| (row.label, &row.values));
+    let rows: Vec<_> = [("whole run", names)].into_iter().chain(rows).collect();
+    let labels = text::column(rows.iter().map(|(label, _)| label), 0);
+    let column = text::column(rows.iter().flat_map(|(_, values)| *values), 8);
+    let line = |(label, [one, other]): &(&str, &[String; 2])| {
+        format!(
+            "{}{} {}",
+            text::left(label, labels),
+            text::right(one, column),
+            text::right(other, column)
+        )
+    };
+    rows.iter().map(line).chain([String::new()]).collect()
+}
+
+fn more_instances(count: usize) -> Option<String> {
+    (count > 0).then(|| format!("and {} with a difference", counted(count, "more instance")))
 }
 
 /// Describes the first step that differs.
@@ -145,3 +177,6 @@ fn entries(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<St
     }
     lines
 }
+
+/// The most instances whose differences a comparison lists.
+const INSTANCES_MAX: usize = 10;

@@ -11,6 +11,7 @@ use crate::panes::charts::commands;
 use crate::panes::charts::scale::{micros, short_time};
 use epaxos_analysis::explain::Obstacle;
 use epaxos_observe::metrics::series::{LONG_WAIT, Series, Stage, Tally};
+use epaxos_observe::text::count::ratio;
 use epaxos_protocol::terms::instance::Path;
 
 /// The figures of the last seconds.
@@ -151,12 +152,8 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// Returns the share of the fast path. Only all commands make 100, and only none make 0.
     pub(super) fn fast_share(&self) -> Option<String> {
-        let fast = self.tally.commands[Path::Fast as usize];
-        let all = self.tally.committed();
-        let percent = (100 * fast + all / 2).checked_div(all)?;
-        Some(format!("{}%", if fast == 0 || fast == all { percent } else { percent.clamp(1, 99) }))
+        self.tally.fast_percent().map(|percent| format!("{percent}%"))
     }
 
     /// Returns the median commit latency of each path.
@@ -240,16 +237,6 @@ pub(crate) fn savings(cx: &Context) -> impl Iterator<Item = Line<'static>> {
     }
     forms.extend([format!("{size} commands per instance"), format!("{size} cmds/batch")]);
     forms.into_iter().map(Line::from)
-}
-
-#[expect(clippy::cast_precision_loss, reason = "a ratio is shown to a few digits")]
-fn ratio(amount: u64, per: u64) -> String {
-    match amount as f64 / per as f64 {
-        _ if per == 0 => "-".to_owned(),
-        ratio @ (0.0 | 100.0..) => format!("{ratio:.0}"),
-        ratio @ ..0.1 => format!("{ratio:.3}"),
-        ratio => format!("{ratio:.1}"),
-    }
 }
 
 /// The gap between two figures, whether the rate names its period, and the unit of the messages.
