@@ -117,6 +117,12 @@ impl Series {
         self.tallies.get(&second)
     }
 
+    /// Whether a second is the unfinished one after a busy one. In a chart, its counts would look like a collapse.
+    pub fn is_filling(&self, second: u64) -> bool {
+        let before = second.checked_sub(1).and_then(|before| self.tally(before));
+        second == self.present().as_secs() && before.is_some_and(|it| it.committed() >= BUSY)
+    }
+
     /// Returns the sum of the tallies from a second on.
     pub fn tally_since(&self, second: u64) -> Tally {
         let mut sum = Tally::default();
@@ -504,6 +510,9 @@ impl Series {
 
 /// The most idle seconds at the end of the charts.
 const IDLE_MAX: u64 = 30;
+
+/// The commits from which a second is busy. Fewer are single commands, which a user wants to see at once.
+const BUSY: u64 = 3;
 
 /// Far more marks than an axis has columns.
 const MARKS_MAX: usize = 1_000;

@@ -10,7 +10,7 @@ use crate::cells::glyphs;
 use crate::cells::text;
 use crate::cells::text::{cell, number};
 use crate::model::context::{Context, Ticked};
-use crate::panes::counters::summary::SummaryRow;
+use crate::panes::counters::summary::{RowForm, SummaryRow};
 use crate::widgets::draw::counts;
 use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::phases::kind_style;
@@ -45,7 +45,7 @@ impl Pane for CountersPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let sent = counts::of(cx.view(), Counters::sends_total)[0];
-        let remark = format!("{} sent", counts::text(sent, 6));
+        let remark = format!("{} sent", counts::text(sent, usize::MAX));
         let rows = framed(frame, place, cx.theme(), "Messages", &remark);
         draw_lines(frame, rows, lines(cx, rows));
     }
@@ -59,12 +59,23 @@ fn lines(cx: &Context, area: Rect) -> Vec<Line<'static>> {
     if kinds.is_empty() {
         return vec![Line::styled(" No messages yet.", cx.theme().dim())];
     }
+    let most = kinds.iter().filter_map(|kind| counts::sent(cx.view(), &[*kind])[0]).max();
+    let digits = counts::text(most, usize::MAX).len();
     let cell = width.saturating_sub(KIND + DIRECTION) / (cx.replicas() + 1);
-    if cell >= NUMBER_MIN && height >= FULL_ROWS && height > kinds.len() {
+    if cell >= NUMBER_MIN.max(digits + 1) && height >= FULL_ROWS && height > kinds.len() {
         let has_received = height > 2 * kinds.len();
-        return by_replica(cx, &kinds, cell.min(NUMBER), width, has_received);
+        return by_replica(cx, &kinds, cell.min(NUMBER.max(digits + 1)), width, has_received);
     }
-    let rows = summary::rows(cx.view(), &kinds, height);
+    // Digits come first. Only then do names get longer, and the history has what is left.
+    let fits = |rows: &Vec<SummaryRow>| {
+        let names = text::column(rows.iter().map(|row| row.name.trim_end_matches(" more")), 0);
+        names + text::column(rows.iter().map(|row| &row.count), 0) <= width
+    };
+    let rows_in = |form| summary::rows(cx.view(), &kinds, height, form);
+    let forms = (DIGITS_MIN..=digits.max(DIGITS_MIN)).rev();
+    let forms = forms.flat_map(|digits| ["+Reply", "+R"].map(|reply| RowForm { digits, reply }));
+    let rows = forms.map(rows_in).find(fits);
+    let rows = rows.unwrap_or_else(|| rows_in(RowForm { digits: DIGITS_MIN, reply: "+R" }));
     let counts = text::column(rows.iter().map(|row| &row.count), NUMBER_MIN);
     let names = text::column(rows.iter().map(|row| &row.name), KIND);
     let names = names.min(width.saturating_sub(counts));
@@ -118,7 +129,8 @@ fn history(cx: &Context, kind: MessageKind, columns: usize) -> Span<'static> {
     let series = &cx.view().series;
     let now = series.present().as_secs();
     let ages = (0..SECONDS.min(columns.saturating_sub(1) as u64)).rev();
-    let tallies = ages.map(|age| series.tally(now.checked_sub(age)?));
+    let tallies =
+        ages.map(|age| series.tally(now.checked_sub(age).filter(|it| !series.is_filling(*it))?));
     let counts =
         tallies.clone().flatten().flat_map(|tally| MessageKind::ALL.map(|kind| tally.sent(kind)));
     let most = counts.fold(1, u64::max);
@@ -142,6 +154,9 @@ const KIND: usize = 16;
 const DIRECTION: usize = 8;
 const NUMBER: usize = 6;
 const NUMBER_MIN: usize = 5;
+
+/// The characters of a count in the narrowest pane.
+const DIGITS_MIN: usize = 3;
 
 /// The height from which the pane shows each replica: a heading, and two rows for each kind of the
 /// slow path.

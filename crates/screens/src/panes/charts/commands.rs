@@ -94,6 +94,7 @@ pub(crate) fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Conte
     scale.render(frame, chart, |count| text::brief(count, 6), theme);
     for (second, tally) in tallies() {
         let cells = match tally {
+            _ if cx.view().series.is_filling(second) => Vec::new(),
             Some(tally) if tally.is_partial => vec![("?", theme.dim())],
             Some(tally) if tally.committed() > 0 => bar(&layers(tally, scale, chart.height), cx),
             _ => vec![("_", theme.faint())],
@@ -125,7 +126,7 @@ fn answers(second: u64, cx: &Context) -> u64 {
 fn render_answers(frame: &mut Frame, chart: Rect, scale: Scale, axis: &TimeAxis, cx: &Context) {
     let theme = cx.theme();
     let mut labels = LabelRow::new(chart, chart.y);
-    for second in axis.seconds() {
+    for second in axis.seconds().filter(|second| !cx.view().series.is_filling(*second)) {
         let commits = cx.view().series.tally(second).map_or(0, Tally::committed);
         let (y, symbol) = match answers(second, cx) {
             0 => continue,

@@ -32,8 +32,8 @@ struct Column {
 }
 
 impl Column {
-    fn new(heading: Span<'static>, kinds: &[MessageKind], cx: &Context) -> Self {
-        let cells = message_cells(kinds, cx);
+    fn new(heading: Span<'static>, kinds: &[MessageKind], digits: usize, cx: &Context) -> Self {
+        let cells = message_cells(kinds, digits, cx);
         let width = text::column(cells.iter().chain([&heading]).map(|cell| &cell.content), 0);
         Self { heading, cells, width }
     }
@@ -43,7 +43,7 @@ impl Column {
 pub(crate) fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'static> {
     let theme = cx.theme();
     let led = counts::led(cx.view());
-    let led_texts: Vec<_> = led.iter().map(|count| counts::text(*count, DIGITS + 1)).collect();
+    let led_texts: Vec<_> = led.iter().map(|count| counts::text(*count, DIGITS_MAX + 1)).collect();
     let led_width = text::column(&led_texts, 0);
     let mut names = vec![Span::styled(" all", theme.strong())];
     names.extend(cx.view().ids().map(|id| {
@@ -95,11 +95,17 @@ fn width(columns: &[Column]) -> usize {
 /// a column.
 fn message_columns(room: usize, cx: &Context) -> Vec<Column> {
     let kinds = counts::kinds(cx.view());
-    let of_kind = |kind: &MessageKind| {
-        Column::new(Span::styled(kind.name(), kind_style(cx.theme(), *kind)), &[*kind], cx)
+    let of_kinds = |digits: usize| {
+        let heading = |kind: MessageKind| Span::styled(kind.name(), kind_style(cx.theme(), kind));
+        kinds
+            .iter()
+            .map(|kind| Column::new(heading(*kind), &[*kind], digits, cx))
+            .collect::<Vec<_>>()
     };
-    let mut columns: Vec<_> = kinds.iter().map(of_kind).collect();
-    columns.push(Column::new("total".into(), &kinds, cx));
+    // All digits matter more than the bars and the total, but less than a column for each kind.
+    let digits = if width(&of_kinds(DIGITS_MAX)) <= room { DIGITS_MAX } else { DIGITS };
+    let mut columns = of_kinds(digits);
+    columns.push(Column::new("total".into(), &kinds, digits, cx));
     if width(&columns) + columns.len() + 2 * BAR_MIN > room {
         columns.pop();
     }
@@ -109,14 +115,14 @@ fn message_columns(room: usize, cx: &Context) -> Vec<Column> {
         }
         columns.truncate(kept);
         let heading = format!("{} more", kinds.len() - kept);
-        columns.push(Column::new(heading.into(), &kinds[kept..], cx));
+        columns.push(Column::new(heading.into(), &kinds[kept..], digits, cx));
     }
     columns
 }
 
 /// Returns `sent/received` for each row, with the slashes one below the other.
-fn message_cells(kinds: &[MessageKind], cx: &Context) -> Vec<Span<'static>> {
-    let shown = |count: &Option<u64>| counts::text(*count, DIGITS + 1);
+fn message_cells(kinds: &[MessageKind], digits: usize, cx: &Context) -> Vec<Span<'static>> {
+    let shown = |count: &Option<u64>| counts::text(*count, digits + 1);
     let sent = counts::sent(cx.view(), kinds);
     let received = counts::received(cx.view(), kinds);
     let width = text::column(received.iter().map(shown), 1) - 1;
@@ -131,8 +137,9 @@ fn message_cells(kinds: &[MessageKind], cx: &Context) -> Vec<Span<'static>> {
 /// The width of a replica's name.
 const NAME: usize = 4;
 
-/// The most digits of a count. A larger one is in thousands or millions.
+/// The most digits of a count, without and with room. A larger one is in thousands or millions.
 const DIGITS: usize = 4;
+const DIGITS_MAX: usize = 7;
 
 /// Of the spare columns, the bars get as many as this number of gaps.
 const BAR_SHARES: usize = 3;

@@ -13,12 +13,26 @@ pub(super) struct SummaryRow {
     pub count: String,
 }
 
+/// How much room the parts of a row take.
+#[derive(Clone, Copy)]
+pub(super) struct RowForm {
+    /// The most characters of a count.
+    pub digits: usize,
+    /// What follows the name of a request whose reply shares its row.
+    pub reply: &'static str,
+}
+
 /// A kind, and its reply if that shares its row.
 type Pair = (MessageKind, Option<MessageKind>);
 
 /// Returns at most `height` rows for these kinds. If the rows are too few, replies join their requests, and
 /// then the kinds that were not just sent share the last row.
-pub(super) fn rows(view: &View, kinds: &[MessageKind], height: usize) -> Vec<SummaryRow> {
+pub(super) fn rows(
+    view: &View,
+    kinds: &[MessageKind],
+    height: usize,
+    form: RowForm,
+) -> Vec<SummaryRow> {
     let is_folded = kinds.len() > height;
     let reply = |kind| reply_to(kind).filter(|reply| is_folded && kinds.contains(reply));
     let is_reply = |kind: MessageKind| kinds.iter().any(|request| reply(*request) == Some(kind));
@@ -38,11 +52,11 @@ pub(super) fn rows(view: &View, kinds: &[MessageKind], height: usize) -> Vec<Sum
         pairs.sort_by_key(|(kind, _)| kind.index());
     }
     let sent = |kinds: &[MessageKind]| counts::sent(view, kinds)[0];
-    let count = |kind| counts::text(sent(&[kind]), if is_folded { 4 } else { 6 });
+    let count = |kind| counts::text(sent(&[kind]), form.digits + 1);
     let row = |(kind, reply): Pair| match reply {
         Some(reply) => SummaryRow {
             kind,
-            name: format!("{kind}+Reply"),
+            name: format!("{kind}{}", form.reply),
             count: format!("{}+{}", count(kind), count(reply)),
         },
         None => SummaryRow { kind, name: kind.to_string(), count: count(kind) },
@@ -50,7 +64,7 @@ pub(super) fn rows(view: &View, kinds: &[MessageKind], height: usize) -> Vec<Sum
     let rest = others.first().map(|(kind, _)| {
         let all: Vec<_> = others.iter().copied().flat_map(members).collect();
         let name = format!("{kind} +{} more", others.len() - 1);
-        SummaryRow { kind: *kind, name, count: counts::text(sent(&all), 4) }
+        SummaryRow { kind: *kind, name, count: counts::text(sent(&all), form.digits + 1) }
     });
     pairs.into_iter().map(row).chain(rest).collect()
 }

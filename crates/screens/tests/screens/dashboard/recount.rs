@@ -487,6 +487,10 @@ fn check_columns(run: &TimedRun, dashboard: &Dashboard, count: &Recount, now: u6
             .map(|path| commits.iter().filter(|commit| commit.path == path).count() as u64);
         let tally = run.user.view().series.tally(second);
         check(tally.map_or([0; 3], |tally| tally.commands) == counts, "the count");
+        // After a busy second, the present one waits for its end.
+        let before = count.select(|commit| commit.at / SECOND + 1 == second).len();
+        let is_filling = second == now / SECOND && before >= 3;
+        let counts = if is_filling { [0; 3] } else { counts };
         // The top cell of a bar can show only one boundary.
         let tolerance = if counts.contains(&(commits.len() as u64)) { 0.5 } else { 4.5 };
         for (drawn, count) in commands.paths(column).into_iter().zip(counts) {
@@ -499,7 +503,7 @@ fn check_columns(run: &TimedRun, dashboard: &Dashboard, count: &Recount, now: u6
         // Latencies have three digits.
         let is_right = (bar as f64 - expected).abs() < 2.0 && (bar > 0) == median.is_some();
         check(is_right || latency.is_covered(column), "the median");
-        if column % each == (each - 1) / 2 && second <= now / SECOND {
+        if column % each == (each - 1) / 2 && second <= now / SECOND && !is_filling {
             check_clients(
                 run,
                 dashboard,

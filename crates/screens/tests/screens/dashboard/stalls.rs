@@ -176,7 +176,7 @@ fn few_commands_count_the_whole_run() {
 #[test]
 fn the_past_has_its_own_rates_in_every_pane() {
     let mut viewer = Viewer::new(5, LARGE, &["delay 1ms", "load 10/s"]);
-    viewer.watch(3);
+    viewer.watch(4);
     viewer.enter("back");
     let bars = viewer.user.rows_of(PaneId::Counters).unwrap();
     assert!(bars[0].chars().filter(|sign| !sign.is_ascii()).count() >= 3, "{bars:?}");
