@@ -26,7 +26,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::events::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
-use crate::events::log::{Entry, EntryId, Log};
+use crate::events::log::{Entry, EntryId, Log, proposed_instance};
 use crate::events::trace::TraceLine;
 use crate::metrics::counters::Counters;
 use crate::metrics::series::{Mark, Series};
@@ -419,6 +419,12 @@ impl View {
         Some(BreakpointHit { entry: entry.id, at: at.clone() })
     }
 
+    /// Whether a step matches a filter.
+    pub fn entry_matches(&self, entry: &Arc<Entry>, filter: &Query) -> bool {
+        filter.is_empty()
+            || filter.matches(&EventFields::of_entry(entry, self), || TraceLine::texts(entry))
+    }
+
     /// Returns the fields of a log entry: of its input and its effects, except sent messages. Each
     /// sent message has a later entry.
     pub(crate) fn entry_fields<'a>(&'a self, entry: &'a Entry) -> EventFields<'a> {
@@ -440,6 +446,11 @@ impl View {
         let exists = id.replica.index() < self.replicas.len();
         let known = exists.then(|| self.replica(at).instances.get(id)).flatten();
         known.map(|known| &known.payload)
+    }
+
+    /// Returns the instance that was proposed last.
+    pub fn newest_proposal(&self) -> Option<InstanceId> {
+        self.log.iter().rev().find_map(|entry| proposed_instance(entry))
     }
 
     /// Returns the sum of all replicas' counters.

@@ -1,6 +1,6 @@
 //! The picture of the dependency graph: one lane for each leader, from left to right in the order of
 //! execution, and an arrow for each edge. Where the lanes would be a tangle, it shows only the selected
-//! instance and its neighbours.
+//! instance and its neighbours. Under a load, [`key_lanes`] draws the newest instances instead.
 //!
 //! | Step | Files |
 //! |---|---|
@@ -14,6 +14,7 @@
 //! | on a web page, draw the edges as lines | `vectors` |
 
 pub(crate) mod geometry;
+pub(crate) mod key_lanes;
 pub(crate) mod order;
 pub(crate) mod paint;
 pub(crate) mod picture;

@@ -30,12 +30,14 @@ pub(crate) fn verb(operation: &Operation) -> &'static str {
     }
 }
 
-/// Shortens the prefix of a generated key to `~/`. In a narrow cell, it would make all such operations look alike.
+/// Shortens the prefix of a generated key to `~/`. In a narrow cell, it would make all such keys look alike.
+pub(crate) fn short_key(key: &str) -> Cow<'_, str> {
+    LoadGenerator::strip_prefix(key).map_or(key.into(), |rest| format!("~/{rest}").into())
+}
+
+/// Returns an operation with its [short key](short_key).
 pub(crate) fn abridged(operation: &Operation) -> Cow<'_, Operation> {
-    let Some(rest) = LoadGenerator::strip_prefix(operation.key()) else {
-        return Cow::Borrowed(operation);
-    };
-    let key = format!("~/{rest}");
+    let Cow::Owned(key) = short_key(operation.key()) else { return Cow::Borrowed(operation) };
     match operation {
         Operation::Put(_, value) => Cow::Owned(Operation::Put(key.as_str().into(), value.clone())),
         Operation::Get(_) => Cow::Owned(Operation::get(&key)),

@@ -23,7 +23,7 @@ use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::panes::clients::list::{Order, TITLES};
-use crate::widgets::draw::{draw_lines, framed_view, offers, row_of};
+use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, row_of};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::explain::question::{About, Question};
@@ -266,7 +266,7 @@ impl Pane for ClientsPane {
         let theme = cx.theme();
         let title = self.filter.title(&format!("Clients, {}", self.order.name()));
         let remark = list::summary(cx.view(), self.rows.len());
-        let mut rows = framed_view(frame, place, cx, [&title, &remark], self.is_held);
+        let mut rows = framed_view(frame, place, cx, [&title, &remark], Hold::when(self.is_held));
         let height = usize::from(rows.height.saturating_sub(HEADINGS));
         let widths = self.widths(cx, usize::from(rows.width), height);
         let [cells @ .., cause] = TITLES;

@@ -120,7 +120,8 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         if let Some(story) = story {
             return story;
         }
-        if cx.view().epoch().is_some() && is_known(cx.view(), id) {
+        let is_truncated = cx.view().replicas.iter().any(|it| it.truncated.contains(id));
+        if is_truncated || cx.view().epoch().is_some() && is_known(cx.view(), id) {
             let answer = explain(cx.view(), &Question::suggested(cx.view(), id, None)).paragraph();
             return text::wrap(&answer, width).into_iter().map(Line::raw).collect();
         }
@@ -257,9 +258,14 @@ impl ReplicaTable {
         let Some(known) = known else {
             let own = &cx.view().replica(replica).membership;
             let epoch = cx.selection.instance.and_then(|id| cx.view().epoch_of(id));
+            let truncated = cx.view().replica(replica).truncated;
+            let is_truncated = cx.selection.instance.is_some_and(|id| truncated.contains(id));
             let why = match cx.view().member_state(replica) {
                 Some(state) if !own.is_member() => state.to_string(),
-                _ if Some(own.number()) != epoch => format!("in epoch {}", own.number()),
+                _ if epoch.is_some_and(|it| it != own.number()) => {
+                    format!("in epoch {}", own.number())
+                }
+                _ if is_truncated => "truncated".to_owned(),
                 _ => "unknown".to_owned(),
             };
             let before_ballot = self.phase + self.seq + 1 + self.deps + self.since;

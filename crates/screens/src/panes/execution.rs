@@ -31,7 +31,7 @@ use crate::model::context::{Context, Navigation};
 use crate::panes::execution::lanes::DependencyLanes;
 use crate::panes::execution::list::ExecutionList;
 use crate::widgets::draw::dependencies::listed;
-use crate::widgets::draw::{draw_lines, framed_view, row_of};
+use crate::widgets::draw::{Hold, draw_lines, framed_view, row_of};
 use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::check::Property;
 use epaxos_observe::text::count::counted;
@@ -69,6 +69,11 @@ impl Pane for ExecutionPane {
         let height = place.rows(HEADINGS).height;
         let rows = usize::from(height - footer_height(height));
         self.list.sync(cx.view(), cx.timeline.switches, &cx.selection, rows);
+        if cx.shows_newest() {
+            let length = self.list.len(cx.view());
+            self.list.place.selected = length.saturating_sub(1);
+            self.list.place.keep_in_view(length, rows);
+        }
     }
 
     fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
@@ -129,8 +134,7 @@ impl Pane for ExecutionPane {
             (format!("Execution order at {observer}{chosen}"), remark)
         };
         let title = list.filter.title(&title);
-        let mut rows =
-            framed_view(frame, place, cx, [&title, &remark], cx.selection.is_held(cx.showing()));
+        let mut rows = framed_view(frame, place, cx, [&title, &remark], Hold::of_selection(cx));
         let heading = take_top(&mut rows, HEADINGS);
         let below = footer_height(rows.height);
         let footer = take_bottom(&mut rows, below);

@@ -3,6 +3,7 @@
 
 mod border;
 mod diagram;
+mod key_frame;
 mod state;
 
 use ratatui::Frame;
@@ -23,7 +24,9 @@ use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::panes::graph::diagram::GraphDiagram;
 use crate::panes::graph::state::{GraphState, GraphView};
-use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed_view, offers, plain};
+use crate::widgets::draw::{
+    COPIED_COLUMNS, COPIED_ROWS, Hold, draw_lines, framed_view, offers, plain,
+};
 use crate::widgets::pane::{Handled, Pane, Placement};
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::View;
@@ -189,8 +192,7 @@ impl Pane for GraphPane {
                 ("Search for components", format!("at {seen}  {}", offers::joined(&moves)))
             }
         };
-        let rows =
-            framed_view(frame, place, cx, [title, &remark], cx.selection.is_held(cx.showing()));
+        let rows = framed_view(frame, place, cx, [title, &remark], Hold::of_selection(cx));
         offers::mark_in_title(frame, place.area, moves, cx);
         let height = usize::from(rows.height);
         let lines = self.lines(cx, usize::from(rows.width), height);

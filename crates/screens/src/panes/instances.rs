@@ -18,7 +18,7 @@ use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::widgets::draw::phases::counts;
-use crate::widgets::draw::{draw_lines, framed_view, instance, legend};
+use crate::widgets::draw::{Hold, draw_lines, framed_view, instance, legend};
 use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
@@ -119,8 +119,7 @@ impl Pane for InstancesPane {
         let is_large = place.size == SizeClass::Large;
         let title = if is_large { "Instances" } else { "Replicas and instances" };
         let title = self.filter.title(title);
-        let mut rows =
-            framed_view(frame, place, cx, [&title, &seen], cx.selection.is_held(cx.showing()));
+        let mut rows = framed_view(frame, place, cx, [&title, &seen], Hold::of_selection(cx));
         let heading = take_top(&mut rows, HEADINGS);
         let shown = self.slots(place, cx);
         let mut titles = if is_large {
@@ -152,13 +151,14 @@ impl Pane for InstancesPane {
 }
 
 impl InstancesPane {
-    /// Scrolls the grid so that the selected instance is visible.
+    /// Scrolls the grid so that the selected instance is visible, or under a load the newest.
     fn keep_in_view(&mut self, place: Placement, cx: &Context) {
         let Some(selected) = cx.selection.instance else { return };
         let columns = columns(place, cx);
-        let least = (selected.slot + 1).saturating_sub(columns);
-        self.first_slot = self.first_slot.clamp(least, selected.slot.max(least));
         let end = last_slot(cx.view()).unwrap_or(0);
+        let kept = if cx.shows_newest() { end } else { selected.slot };
+        let least = (kept + 1).saturating_sub(columns);
+        self.first_slot = self.first_slot.clamp(least, kept.max(least));
         self.first_slot = self.first_slot.min((end + 1).saturating_sub(columns).max(least));
     }
 

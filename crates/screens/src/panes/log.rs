@@ -18,7 +18,7 @@ use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::following::Following;
 use crate::model::context::{Context, Navigation, Ticked};
-use crate::widgets::draw::{framed, framed_view, offers};
+use crate::widgets::draw::{Hold, framed, framed_view, offers};
 use crate::widgets::pane::{Handled, Pane, Placement};
 
 const CONTEXT: KeyContext = KeyContext::Pane("log");
@@ -210,7 +210,13 @@ impl Pane for LogPane {
         if self.is_held() {
             // The front end draws the frames, so only their upper edge is replaced.
             let edge = Rect { height: place.area.height.min(1), ..place.area };
-            framed_view(frame, Placement { area: edge, ..place }, cx, ["Debug log", ""], true);
+            framed_view(
+                frame,
+                Placement { area: edge, ..place },
+                cx,
+                ["Debug log", ""],
+                Hold::Held,
+            );
         }
     }
 }

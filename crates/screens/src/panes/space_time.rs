@@ -40,6 +40,7 @@ use crate::model::context::{Context, Navigation};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::Lanes;
 use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
+use crate::widgets::draw::Hold;
 use crate::widgets::draw::framed_view;
 use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::explain::answer::ClauseLink;
@@ -382,7 +383,8 @@ impl Pane for SpaceTimePane {
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.filter.title("Space-time");
         let remark = self.remark(cx.view());
-        let mut body = framed_view(frame, place, cx, [&title, &remark], self.rows.is_held());
+        let mut body =
+            framed_view(frame, place, cx, [&title, &remark], Hold::when(self.rows.is_held()));
         // The names of the lanes stay in place while the rows scroll.
         let heading = take_top(&mut body, HEADINGS);
         let (rows, focused) = (&self.rows, place.focused);

@@ -21,7 +21,7 @@ use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::panes::trace::list::TraceList;
-use crate::widgets::draw::{dependencies, draw_lines, framed_view, offers, row_of, welcome};
+use crate::widgets::draw::{Hold, dependencies, draw_lines, framed_view, offers, row_of, welcome};
 use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::explain::question::{About, Question};
@@ -133,7 +133,13 @@ impl Pane for TracePane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.list.filter.title("Trace");
-        let rows = framed_view(frame, place, cx, [&title, &self.remark(cx)], !self.list.follow);
+        let rows = framed_view(
+            frame,
+            place,
+            cx,
+            [&title, &self.remark(cx)],
+            Hold::when(!self.list.follow),
+        );
         if cx.view().trace_len == 0 {
             return render_empty(frame, rows, cx);
         }

@@ -32,6 +32,8 @@ use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
 use crate::widgets::pane::Placement;
+use epaxos_observe::view::ReplicaView;
+use epaxos_protocol::terms::id::InstanceId;
 
 use crate::cells::text;
 
@@ -60,6 +62,47 @@ pub(crate) fn framed(
     inner(area)
 }
 
+/// Whether a view moves with the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hold {
+    Follows,
+    Held,
+    /// The user holds it at an instance that a replica has truncated since.
+    Truncated(InstanceId),
+}
+
+impl Hold {
+    /// Returns the state of the views that the selected instance holds.
+    pub(crate) fn of_selection(cx: &Context) -> Self {
+        let view = cx.view();
+        let is_truncated = |id: &InstanceId| {
+            // The start of an epoch counts as truncated too, and has words of its own.
+            let lacks = |it: &ReplicaView| {
+                it.truncated.contains(*id) && !it.membership.base().contains(*id)
+            };
+            view.replicas.iter().any(lacks)
+        };
+        match cx.selection.instance.filter(is_truncated) {
+            _ if !cx.selection.is_held(cx.showing()) => Self::Follows,
+            Some(id) => Self::Truncated(id),
+            None => Self::Held,
+        }
+    }
+
+    pub(crate) fn when(is_held: bool) -> Self {
+        if is_held { Self::Held } else { Self::Follows }
+    }
+
+    /// Returns the end of the title.
+    fn mark(self, release: &Offer) -> String {
+        match self {
+            Self::Follows => String::new(),
+            Self::Held => format!(": view held, {}", release.text()),
+            Self::Truncated(id) => format!(": {id} truncated, {}", release.text()),
+        }
+    }
+}
+
 /// Like [`framed`], for a view that moves with the run. If the user holds it, its title says so, and offers
 /// the way back.
 pub(crate) fn framed_view(
@@ -67,13 +110,13 @@ pub(crate) fn framed_view(
     place: Placement,
     cx: &Context,
     [title, remark]: [&str; 2],
-    is_held: bool,
+    hold: Hold,
 ) -> Rect {
-    if !is_held {
+    if hold == Hold::Follows {
         return framed(frame, place, cx.theme(), title, remark);
     }
     let release = release_offer(place, cx);
-    let mark = held_mark(&release);
+    let mark = hold.mark(&release);
     let room = usize::from(place.area.width).saturating_sub(4 + text::width(&mark));
     let title = text::cut(title, room);
     let rows = framed(frame, place, cx.theme(), &format!("{title}{mark}"), remark);
@@ -86,13 +129,9 @@ pub(crate) fn framed_view(
 }
 
 /// Returns the columns that [`framed_view`] has for a remark.
-pub(crate) fn room_for_remark(place: Placement, cx: &Context, title: &str, is_held: bool) -> usize {
-    let mark = if is_held { text::width(&held_mark(&release_offer(place, cx))) } else { 0 };
+pub(crate) fn room_for_remark(place: Placement, cx: &Context, title: &str, hold: Hold) -> usize {
+    let mark = text::width(&hold.mark(&release_offer(place, cx)));
     usize::from(place.area.width).saturating_sub(text::width(title) + mark + 7)
-}
-
-fn held_mark(release: &Offer) -> String {
-    format!(": view held, {}", release.text())
 }
 
 /// Returns the way back from a held view. In the past or in a branch, `now` would also leave that place.

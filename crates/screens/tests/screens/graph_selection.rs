@@ -188,18 +188,19 @@ fn a_cycle_of_two_has_two_arrows() {
 }
 
 #[test]
-fn under_a_load_each_node_has_its_command_and_the_subject_its_arrows() {
+fn under_a_load_a_selected_instance_has_its_command_and_its_arrows() {
     for replicas in [5, 9] {
         let mut viewer = Viewer::new(replicas, LARGE, &["slow", "load 3/s conflict=80"]);
         for _ in 0..15 {
+            viewer.enter("now");
             viewer.watch(1);
+            let subject = viewer.user.app.context().selection.instance.unwrap();
+            let drawn = select(&mut viewer.user, subject);
             let user = &viewer.user;
-            let drawn = DrawnGraph::of(user).unwrap();
             for node in &drawn.nodes {
                 let command = user.view().payload(node.id).unwrap().to_string();
                 assert!(node.label.ends_with(&command), "{}", user.text());
             }
-            let subject = user.app.context().selection.instance.unwrap();
             let deps = user.view().best_known(subject).unwrap().attributes.deps;
             assert!(deps.iter().all(|on| drawn.arrows.contains(&(on, true))), "{}", user.text());
         }

@@ -30,6 +30,7 @@ mod help;
 mod inferred;
 mod interaction;
 mod journey;
+mod key_lanes;
 mod keyboard;
 mod leaving;
 mod lesson_films;

@@ -6,7 +6,7 @@ use crate::cells::glyphs;
 use crate::cells::graph::relation::KnownInstance;
 use crate::cells::text;
 use epaxos_observe::view::interference::namesake;
-use epaxos_protocol::terms::command::{Operation, Payload};
+use epaxos_protocol::terms::command::{Command, Key, Operation, Payload};
 use epaxos_protocol::terms::instance::Phase;
 
 /// How much a label says about its instance.
@@ -57,6 +57,20 @@ pub(crate) fn labels(
         label(&key, room.min(VERB_COLUMNS + KEY_COLUMNS)),
         name,
     ]
+}
+
+/// Returns the first command of a payload that names a key, or else its first one, and counts the others.
+pub(crate) fn command_on(payload: &Payload, key: Option<&Key>) -> String {
+    let commands = payload.commands();
+    let has_key = |it: &&Command| it.operation.accesses().any(|(own, _)| Some(own) == key);
+    let Some(command) = commands.iter().find(has_key).or(commands.first()) else {
+        return payload.to_string();
+    };
+    let operation = text::abridged(&command.operation);
+    match commands.len() - 1 {
+        0 => brief(&operation),
+        others => format!("{} +{others}", access(&operation)),
+    }
 }
 
 /// Formats an operation without the end of a long key, and without a long value.

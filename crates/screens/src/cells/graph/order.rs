@@ -279,7 +279,7 @@ fn near(open: &BTreeSet<InstanceId>, centres: &[u64]) -> Vec<InstanceId> {
 fn sorted(view: &View, waiting: &[KnownInstance]) -> Vec<(InstanceId, Option<InstanceId>)> {
     let graph = Successors::among(view, waiting);
     // The members of a component reach the same instances, and more than their dependencies do.
-    let reach: Vec<u64> = (0..waiting.len()).map(|index| graph.reach(index)).collect();
+    let reach: Vec<_> = (0..waiting.len()).map(|index| graph.reach(index)).collect();
     let rank = |index: usize| {
         let instance = waiting[index];
         (instance.known.map_or(0, |(_, known)| known.attributes.seq), instance.id)

@@ -44,15 +44,15 @@ pub(crate) fn paint(
     is_told
 }
 
-/// Returns a picture as lines of text.
+/// Returns what `paint` draws into an area of this size, as lines of text.
 pub(crate) fn as_text(
-    picture: &GraphPicture,
     (columns, rows): (u16, u16),
     ascii: bool,
+    paint: impl FnOnce(&mut Buffer, Rect),
 ) -> Vec<String> {
     let area = Rect::new(0, 0, columns, rows);
     let mut buffer = Buffer::empty(area);
-    paint(picture, &mut buffer, area, Theme::Mono, ascii);
+    paint(&mut buffer, area);
     if ascii {
         glyphs::to_ascii(&mut buffer);
     }
@@ -102,11 +102,11 @@ impl Piece {
     }
 }
 
-struct GraphPainter<'a> {
-    buffer: &'a mut Buffer,
-    area: Rect,
-    theme: Theme,
-    ascii: bool,
+pub(super) struct GraphPainter<'a> {
+    pub buffer: &'a mut Buffer,
+    pub area: Rect,
+    pub theme: Theme,
+    pub ascii: bool,
 }
 
 impl GraphPainter<'_> {
@@ -116,11 +116,11 @@ impl GraphPainter<'_> {
         (x < self.area.width && y < self.area.height).then(|| (self.area.x + x, self.area.y + y))
     }
 
-    fn cell(&mut self, cell: Point) -> Option<&mut Cell> {
+    pub(super) fn cell(&mut self, cell: Point) -> Option<&mut Cell> {
         self.buffer.cell_mut(self.position(cell)?)
     }
 
-    fn text(&mut self, at: Point, text: &str, style: Style) {
+    pub(super) fn text(&mut self, at: Point, text: &str, style: Style) {
         if let Some((x, y)) = self.position(at) {
             self.buffer.set_stringn(x, y, text, usize::from(self.area.right() - x), style);
         }

@@ -1,4 +1,4 @@
-//! The dependencies among at most 64 instances, and the edges that imply all others.
+//! The dependencies among at most 128 instances, and the edges that imply all others.
 
 use std::collections::BTreeMap;
 
@@ -69,15 +69,18 @@ pub(crate) fn named(view: &View, at: ReplicaId, deps: &Dependencies) -> Dependen
     deps.iter().filter(|last| !truncated.contains(*last)).collect()
 }
 
-/// A directed graph. For each node, it has the set of its successors, with one bit for each node.
+/// A set of nodes, with one bit for each.
+pub(crate) type NodeSet = u128;
+
+/// A directed graph. For each node, it has the set of its successors.
 #[derive(Clone, Debug)]
-pub(crate) struct Successors(Vec<u64>);
+pub(crate) struct Successors(Vec<NodeSet>);
 
 impl Successors {
     /// Returns the dependencies among instances.
     pub(crate) fn among(view: &View, instances: &[KnownInstance]) -> Self {
         let conflicts = conflicts(instances);
-        let of = |(from, conflicts): (&KnownInstance, u64)| {
+        let of = |(from, conflicts): (&KnownInstance, NodeSet)| {
             let is_edge = |to: &usize| from.covers(view, instances[*to]);
             members(conflicts).filter(is_edge).fold(0, |set, to| set | 1 << to)
         };
@@ -90,8 +93,8 @@ impl Successors {
     }
 
     /// Returns the set of nodes that a path leads to, with the node itself.
-    pub(crate) fn reach(&self, from: usize) -> u64 {
-        let (mut reached, mut visited) = (1_u64 << from, 0);
+    pub(crate) fn reach(&self, from: usize) -> NodeSet {
+        let (mut reached, mut visited) = (1 << from, 0);
         while let Some(next) = members(reached & !visited).next() {
             visited |= 1 << next;
             reached |= self.0[next];
@@ -125,7 +128,7 @@ impl Successors {
 }
 
 /// Returns the members of a set.
-fn members(mut set: u64) -> impl Iterator<Item = usize> {
+fn members(mut set: NodeSet) -> impl Iterator<Item = usize> {
     std::iter::from_fn(move || {
         let first = (set != 0).then(|| set.trailing_zeros() as usize)?;
         set &= set - 1;
@@ -135,7 +138,7 @@ fn members(mut set: u64) -> impl Iterator<Item = usize> {
 
 /// Returns for each instance the set of those that may interfere with it. One sort of all keys is
 /// cheaper than a comparison of every two batches.
-fn conflicts(instances: &[KnownInstance]) -> Vec<u64> {
+fn conflicts(instances: &[KnownInstance]) -> Vec<NodeSet> {
     let (mut accesses, mut unknown) = (Vec::new(), 0);
     for (index, instance) in instances.iter().enumerate() {
         let Some((_, known)) = instance.known else {
@@ -156,7 +159,7 @@ fn conflicts(instances: &[KnownInstance]) -> Vec<u64> {
         let (mut all, mut writers) = (0, 0);
         for (_, index, is_write) in same_key {
             all |= 1 << index;
-            writers |= u64::from(*is_write) << index;
+            writers |= NodeSet::from(*is_write) << index;
         }
         for (_, index, is_write) in same_key {
             conflicts[*index] |= if *is_write { all } else { writers };

@@ -9,6 +9,26 @@ use epaxos_protocol::terms::command::Command;
 use epaxos_protocol::terms::id::InstanceId;
 
 impl Context {
+    /// Whether instances arrive without the user, who has not turned to a single one. The views then show the
+    /// newest instances, and do not wait for the story.
+    pub(crate) fn shows_newest(&self) -> bool {
+        let view = self.view();
+        let executor = view.replica(self.selection.order_observer());
+        let is_small = executor.executed_total() + executor.open.len() as u64 <= SMALL;
+        // The story may dwell on a typed command while those of other clients arrive.
+        let has_others = self.is_elsewhere() && self.selection.instance != view.newest_proposal();
+        let has_clients = view.load.is_some() || self.derived.subject.is_picked || has_others;
+        let is_taught = self.showing().is_lesson() || self.showing().is_of_challenge();
+        // Another implementation shows no executions, so all its instances would wait.
+        let has_order = !view.config.external;
+        has_clients
+            && has_order
+            && self.selection.follow
+            && !self.is_stepping()
+            && !is_small
+            && !is_taught
+    }
+
     /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load,
     /// through other clients, or by timers. A branch always has it, since the user has asked what would happen.
     pub(crate) fn running_story(&self) -> Option<&Story> {
@@ -65,3 +85,6 @@ pub(crate) fn sync_subject(cx: &mut Context) {
     }
     cx.feedback.revision += u64::from(has_changed);
 }
+
+/// The most instances of a run that is small enough to show whole.
+const SMALL: u64 = 8;

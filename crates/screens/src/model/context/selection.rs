@@ -6,7 +6,7 @@ use crate::model::context::following::Following;
 use crate::model::context::showing::Showing;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_observe::control::pending_input::PendingInput;
-use epaxos_observe::events::log::{Entry, EntryId, proposed_instance};
+use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::Flight;
@@ -153,7 +153,7 @@ impl Selection {
     }
 
     pub(crate) fn select_newest(&mut self, view: &View) {
-        self.instance = view.log.iter().rev().find_map(|entry| proposed_instance(entry));
+        self.instance = view.newest_proposal();
     }
 
     /// Returns the replica whose execution order the panes show.

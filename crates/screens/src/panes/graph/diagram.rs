@@ -8,19 +8,22 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::Line;
 
 use crate::cells::graph::geometry::point;
+use crate::cells::graph::key_lanes::KeyLanes;
 use crate::cells::graph::order::InstanceOrder;
 use crate::cells::graph::paint::{as_text, paint};
 use crate::cells::graph::picture::{GraphPicture, PictureAnchor, PictureRequest, PlacedNode};
 use crate::cells::graph::vectors::replace_edges;
 use crate::cells::text;
+use crate::cells::theme::Theme;
 use crate::command::offer::Offer;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::following::Following;
 use crate::model::context::{Context, Severity};
-use crate::panes::graph::border;
-use crate::widgets::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
+use crate::panes::graph::{border, key_frame};
+use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, room_for_remark, welcome};
 use crate::widgets::pane::Placement;
+use epaxos_protocol::terms::command::Key;
 use epaxos_protocol::terms::id::InstanceId;
 
 /// The picture of the graph. The pane lays it out when it draws it, and keeps it until its input
@@ -33,6 +36,10 @@ pub(crate) struct GraphDiagram {
     picture: OnceLock<GraphPicture>,
     /// The anchor of the previous picture.
     anchor: PictureAnchor,
+    /// The picture under a load, for the same input.
+    key_lanes: OnceLock<KeyLanes>,
+    /// The keys that had a lane in the previous one.
+    keys: Vec<Key>,
     /// The instance whose component the user has opened as a ring.
     ring: Option<InstanceId>,
 }
@@ -44,6 +51,9 @@ impl GraphDiagram {
         if input != self.input {
             self.input = input;
             self.anchor = self.picture.take().map_or(self.anchor, |picture| picture.anchor);
+            if let Some(lanes) = self.key_lanes.take() {
+                self.keys = lanes.keys();
+            }
         }
     }
 
@@ -71,15 +81,39 @@ impl GraphDiagram {
         }
     }
 
+    /// Returns the lanes of the keys, if they take the place of the picture.
+    fn key_lanes(&self, size: (u16, u16), cx: &Context) -> Option<Cow<'_, KeyLanes>> {
+        let input = self.input(size, cx);
+        let new = || {
+            let order = InstanceOrder::new(cx.view(), input.2.observer, input.2.executor, None);
+            KeyLanes::new(&order, size, &self.keys)
+        };
+        cx.shows_newest().then(|| {
+            if input == self.input {
+                Cow::Borrowed(self.key_lanes.get_or_init(new))
+            } else {
+                Cow::Owned(new())
+            }
+        })
+    }
+
     /// Returns the picture as text, in the size of the pane.
     pub(crate) fn as_text(&self, cx: &Context) -> String {
         let size = self.input.2.size;
-        let lines = as_text(&self.picture(size, cx), size, cx.settings.ascii);
+        let ascii = cx.settings.ascii;
+        let lines = as_text(size, ascii, |buffer, area| match self.key_lanes(size, cx) {
+            Some(lanes) => lanes.paint(buffer, area, Theme::Mono, None),
+            None => _ = paint(&self.picture(size, cx), buffer, area, Theme::Mono, ascii),
+        });
         if lines.is_empty() { EMPTY.to_owned() } else { lines.join("\n") }
     }
 
     /// Whether the selected instance is in a component with others.
     pub(crate) fn has_component(&self, cx: &Context) -> bool {
+        // The user has selected nothing yet.
+        if cx.shows_newest() {
+            return false;
+        }
         let picture = self.picture(self.input.2.size, cx);
         picture.selected_node().is_some_and(|node| node.component.is_some())
     }
@@ -131,8 +165,11 @@ impl GraphDiagram {
     pub(crate) fn click(&self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
         let area = place.rows(0);
         let cell = point(at.x.into(), at.y.into()) - point(area.x.into(), area.y.into());
-        let picture = self.picture(size(place), cx);
-        let id = picture.nodes.iter().find(|node| node.area.contains(cell))?.id;
+        let id = if let Some(lanes) = self.key_lanes(size(place), cx) {
+            lanes.instance_at(cell)?
+        } else {
+            self.picture(size(place), cx).nodes.iter().find(|node| node.area.contains(cell))?.id
+        };
         cx.selection.select(id);
         Some(
             usize::try_from(id.slot)
@@ -145,32 +182,48 @@ impl GraphDiagram {
     /// Draws the picture and its frame.
     pub(crate) fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
-        let picture = self.picture(size(place), cx);
         let observer = cx.selection.observer.filter(|_| !cx.view().config.external);
         let at = observer.map(|observer| format!(" at {observer}")).unwrap_or_default();
+        if let Some(lanes) = self.key_lanes(size(place), cx) {
+            return key_frame::render(frame, place, &format!("Dependencies{at}"), &lanes, cx);
+        }
+        let hold = Hold::of_selection(cx);
+        if let Hold::Truncated(id) = hold {
+            let area = framed_view(frame, place, cx, ["Dependencies", ""], hold);
+            return note(
+                frame,
+                area,
+                &format!("{id} is executed and truncated, and so are its edges."),
+                cx,
+            );
+        }
+        let picture = self.picture(size(place), cx);
         let area = place.rows(0);
         let is_told = paint(&picture, frame.buffer_mut(), area, theme, cx.settings.ascii);
         if cx.surface.shapes.are_wanted() {
             replace_edges(&picture, frame.buffer_mut(), area, theme, &cx.surface.shapes);
         }
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
-        let is_held = cx.selection.is_held(cx.showing());
-        let room = room_for_remark(place, cx, &title, is_held);
+        let room = room_for_remark(place, cx, &title, hold);
         let label = if picture.is_ring() { "lanes" } else { "ring" };
         let is_offered = place.framed && self.has_component(cx);
         let offer = is_offered.then(|| cx.offer_in_pane(true, PaneKey::Open, label));
         let remark = border::remark(&picture, offer.as_ref().map(Offer::text), room);
-        framed_view(frame, place, cx, [&title, &remark], is_held);
+        framed_view(frame, place, cx, [&title, &remark], hold);
         offers::mark_in_title(frame, place.area, offer, cx);
         if picture.nodes.is_empty() && welcome::is_due(cx) {
             welcome::render(frame, area, cx);
         } else if picture.nodes.is_empty() {
-            let lines = text::wrap(EMPTY, usize::from(area.width)).into_iter();
-            draw_lines(frame, area, lines.map(|line| Line::styled(line, theme.dim())).collect());
+            note(frame, area, EMPTY, cx);
         }
         let bottom = Rect { y: area.bottom(), height: u16::from(place.area.height > 1), ..area };
         border::render_footer(frame, bottom, &picture, cx);
     }
+}
+
+fn note(frame: &mut Frame, area: Rect, sentence: &str, cx: &Context) {
+    let lines = text::wrap(sentence, usize::from(area.width)).into_iter();
+    draw_lines(frame, area, lines.map(|line| Line::styled(line, cx.theme().dim())).collect());
 }
 
 /// Returns the columns and rows within the frame.

@@ -101,7 +101,10 @@ pub(super) fn tops(
             let visible = if column.count_from(top) > rows { rows.saturating_sub(1) } else { rows };
             !(top..top + visible).contains(at)
         };
-        let hidden = keeps(column).and_then(|id| column.position(id)).filter(is_hidden);
+        // In place of a truncated instance, the oldest rows stay. They are the nearest to it.
+        let oldest = |id| column.replica.truncated.contains(id).then(|| column.positions().start);
+        let kept = keeps(column).and_then(|id| column.position(id).or_else(|| oldest(id)));
+        let hidden = kept.filter(is_hidden);
         let around = |at: u64| at.saturating_sub(rows.saturating_sub(1) / 2).min(latest(column));
         let top = hidden.map_or(top, around);
         top.max(column.positions().start)

@@ -11,7 +11,7 @@ use crate::model::context::checks::PropertyStatus;
 use crate::model::context::lesson_step::Quiz;
 use crate::panes::logs::bounds;
 use crate::panes::logs::conflicts::MARK;
-use crate::widgets::draw::{framed_view, legend, members, room_for_remark};
+use crate::widgets::draw::{Hold, framed_view, legend, members, room_for_remark};
 use crate::widgets::pane::Placement;
 use epaxos_analysis::check::Property;
 use epaxos_protocol::rules::removed::RemovedRule;
@@ -19,8 +19,8 @@ use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Draws the frame, and explains the letters and the marks of the entries unless the logs are empty.
 pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &Context) {
-    let is_held = cx.selection.is_held(cx.showing());
-    let room = room_for_remark(place, cx, TITLE, is_held);
+    let hold = Hold::of_selection(cx);
+    let room = room_for_remark(place, cx, TITLE, hold);
     let problem = problem(cx, room).map(|problem| text::cut(&problem, room));
     let mut letters = legend::phases(cx.theme());
     let marks = format!("{MARK} conflicting");
@@ -29,11 +29,11 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &C
         place.size == SizeClass::Compact && place.elsewhere.dependencies && !place.elsewhere.answer;
     if shares_edge && problem.is_none() && !is_empty {
         // Beside the words of a held view, only the marks fit, and they concern the user's selection.
-        if is_held {
-            framed_view(frame, place, cx, [TITLE, &marks], is_held);
+        if hold != Hold::Follows {
+            framed_view(frame, place, cx, [TITLE, &marks], hold);
             return;
         }
-        framed_view(frame, place, cx, [TITLE, ""], is_held);
+        framed_view(frame, place, cx, [TITLE, ""], hold);
         let marks = Span::styled(format!(" {marks} "), cx.theme().dim());
         if letters.width() + marks.width() <= room + 2 {
             letters.push_span(marks);
@@ -43,7 +43,7 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &C
     let order = format!("conflicting commands ({MARK}) execute in one order everywhere");
     let usual = if may_claim_order(cx) { order } else { marks };
     let remark = problem.or((!is_empty).then_some(usual)).unwrap_or_default();
-    framed_view(frame, place, cx, [TITLE, &remark], is_held);
+    framed_view(frame, place, cx, [TITLE, &remark], hold);
     if !is_empty {
         legend::render(frame, place.area, letters);
     }
