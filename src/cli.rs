@@ -40,6 +40,7 @@ mod replay;
 mod replica;
 mod rerun;
 mod resources;
+mod resume;
 mod run;
 pub mod simulate;
 mod status;
@@ -119,13 +120,20 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Backup(arguments)) => backup::backup(&arguments),
         Some(CliCommand::Restore(arguments)) => backup::restore(&arguments),
         Some(CliCommand::Order { file, json }) => order::run(&file, json),
-        Some(CliCommand::Replay { recording, check: true, .. }) => replay::check(&recording),
-        Some(CliCommand::Replay { recording, live: true, .. }) => replay::rerun(&recording),
-        Some(CliCommand::Replay { recording, screen, .. }) => replay::open(&recording, &screen),
+        Some(CliCommand::Replay { recording, check, live, screen }) => {
+            let file = resume::file_or_kept_run(&recording, &screen)?;
+            match () {
+                () if check => replay::check(&file),
+                () if live => replay::rerun(&file),
+                () => replay::open(&file, &recording, &screen),
+            }
+        }
         Some(CliCommand::Learn(arguments)) => learn::run(&arguments),
         Some(CliCommand::Grade(arguments)) => grade::run(&arguments),
         Some(CliCommand::Check(arguments)) => check::run(&arguments),
-        Some(CliCommand::Resume { typed, screen }) => replay::resume(typed, &screen),
+        Some(CliCommand::Resume { list: true, screen, .. }) => resume::list(&screen),
+        Some(CliCommand::Resume { run: Some(run), screen, .. }) => resume::open(&run, &screen),
+        Some(CliCommand::Resume { typed, screen, .. }) => resume::open_last(typed, &screen),
         Some(CliCommand::Film(arguments)) => film::run(&arguments),
         Some(CliCommand::InstallAssets { prefix }) => install::run(&prefix),
         Some(CliCommand::Sim(arguments)) => match (&arguments.record, arguments.seed) {

@@ -152,10 +152,15 @@ pub(crate) enum CliCommand {
     /// Check a trace for violations of the protocol, or a Jepsen history for linearizability
     #[command(after_help = CHECK_EXAMPLES)]
     Check(CheckArguments),
-    /// Open the run of the last monitor again, with its branches and bookmarks
+    /// Open a saved run again, with its branches and bookmarks
     Resume {
+        /// Name from 'save NAME', number from --list, or file [default: the last run]
+        run: Option<PathBuf>,
+        /// List the saved runs
+        #[arg(long, conflicts_with_all = ["run", "typed"])]
+        list: bool,
         /// Skip the runs whose commands came from a pipe or a file
-        #[arg(long)]
+        #[arg(long, conflicts_with = "run")]
         typed: bool,
         #[command(flatten)]
         screen: ScreenArguments,
@@ -166,7 +171,7 @@ pub(crate) enum CliCommand {
     /// Open a recording in the monitor, go to any step, and try alternatives
     #[command(after_help = REPLAY_EXAMPLES)]
     Replay {
-        /// Recording made with --record, a failed run of grade, a token, or a link from share; - for standard input
+        /// Recording made with --record, a saved run or its name, a failed run of grade, a token, or a link from share; - for standard input
         recording: PathBuf,
         /// Replay the recording in the simulator and compare every step, without the monitor
         #[arg(long)]

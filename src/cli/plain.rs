@@ -170,10 +170,12 @@ impl Dialogue {
                 UiEffect::StoreWins(new) => self.save_wins(new)?,
                 UiEffect::HandIn => self.monitor.hand_in(self.visit.stored_wins(), write_hand_in),
                 // The name `-` stands for standard output.
-                UiEffect::Write(target, text) if target.file.as_deref() == Some("-") => {
-                    print(&text)?;
+                UiEffect::Write(file) if file.target.file.as_deref() == Some("-") => {
+                    print(&file.text)?;
                 }
-                UiEffect::Write(target, text) => self.monitor.tell(write_export(&target, &text)),
+                UiEffect::Write(file) => {
+                    self.monitor.tell(write_export(&file, self.visit.folder()));
+                }
                 // All others concern the screen.
                 _ => {}
             }

@@ -8,9 +8,7 @@ use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::challenges::rule_off;
 use crate::cli::error::UsageError;
 use crate::cli::output::{notify, print};
-use crate::cli::preferences::Preferences;
 use crate::cli::{grade, monitor, rerun, terminal};
-use crate::tui::state_folder::RunSource;
 use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
 use epaxos_core::timeline::opened_run::OpenedRun;
@@ -21,7 +19,6 @@ use epaxos_files::{FileKind, read_bytes};
 use epaxos_grade::external_cluster::ExternalCluster;
 use epaxos_grade::saved_failure::SavedFailure;
 use epaxos_observe::text::count::counted;
-use epaxos_screens::model::context::Severity;
 
 /// Reads a recording and replays it. The argument, a file or standard input may be a token or a link.
 fn read(file: &Path) -> anyhow::Result<OpenedRun> {
@@ -58,7 +55,11 @@ fn name(file: &Path) -> String {
 
 /// Replays a recording in the simulator, and reports whether every step matches.
 pub(crate) fn check(file: &Path) -> anyhow::Result<()> {
-    let OpenedRun { recorded, problems, .. } = read(file)?;
+    let bytes = bytes_of(file)?;
+    let OpenedRun { recorded, problems, .. } = replay(file, &bytes)?;
+    if SavedRun::is_one(&bytes) {
+        return check_saved_run(file, recorded.run_tree);
+    }
     let removed = rule_off(recorded.run_tree.config());
     let len = recorded.run_tree.main().len();
     let reason = recorded.why.as_ref();
@@ -72,6 +73,15 @@ pub(crate) fn check(file: &Path) -> anyhow::Result<()> {
     let printed = print(&lines(removed.iter().chain(&problems).chain([&verdict])));
     check_complete(file, &recorded, &problems)?;
     Ok(printed?)
+}
+
+/// Replays each branch of a saved run. It has only inputs, so the check is that each step is possible.
+fn check_saved_run(file: &Path, mut run_tree: RunTree) -> anyhow::Result<()> {
+    let branches: Vec<_> = run_tree.iter().map(|(id, branch)| (id, branch.name.clone())).collect();
+    for (id, branch) in branches {
+        run_tree.at(id, u64::MAX).with_context(|| format!("{}, branch {branch}", name(file)))?;
+    }
+    Ok(print("every step of the saved run is possible; it has no digests to compare\n")?)
 }
 
 /// Replays a recording on a new gRPC cluster, and reports whether every step and state matches.
@@ -108,8 +118,8 @@ fn check_complete(file: &Path, recorded: &Recorded, problems: &[String]) -> anyh
     bail!("the replay of {name} diverges; the file was changed, or another version wrote it")
 }
 
-/// Opens a recording in the monitor.
-pub(crate) fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
+/// Opens a recording or a saved run in the monitor. `typed` is what the user has called it.
+pub(crate) fn open(file: &Path, typed: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
     if file == Path::new("-") {
         let message = "the monitor cannot open standard input; use a file, --check or --live";
         return Err(UsageError(message.to_owned()).into());
@@ -127,41 +137,11 @@ pub(crate) fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> 
     let mut run = replay(file, &bytes)?;
     replay_to_end(&mut run.recorded.run_tree).with_context(|| name(file))?;
     let config = run.recorded.run_tree.config().clone();
-    monitor::look_at(screen, config, |monitor| monitor.with_opened_run(&name(file), run))
-}
-
-/// Opens the run that the last monitor has saved, or with `only_typed` the last one that a person has typed.
-pub(crate) fn resume(only_typed: bool, screen: &ScreenArguments) -> anyhow::Result<()> {
-    let runs =
-        Preferences::of(screen)?.state_folder().map(|folder| folder.runs()).unwrap_or_default();
-    let last =
-        runs.first().context("no run is saved yet; the monitor saves its run when it ends")?;
-    let last_typed = runs.iter().find(|file| RunSource::of(file) == RunSource::Typed);
-    let file = if only_typed {
-        last_typed
-            .context("no typed run is saved; without --typed, resume opens the last piped one")?
-    } else {
-        last
-    };
-    let saved = serde_json::from_slice(&read_bytes(file, FileKind::Recording)?);
-    let restored = saved.map_err(|error| error.to_string()).and_then(SavedRun::restore);
-    let (mut run_tree, bookmarks) =
-        restored.map_err(|reason| anyhow!("cannot resume {}: {reason}", file.display()))?;
-    replay_to_end(&mut run_tree).with_context(|| format!("cannot resume {}", file.display()))?;
-    monitor::look_at(screen, run_tree.config().clone(), |monitor| {
-        let mut monitor = monitor.with_recording(run_tree).with_bookmarks(bookmarks);
-        let name = if file == last { "last run" } else { "last typed run" };
-        let greeting = format!("this is your {name}; a command continues it in a branch");
-        monitor.notify(greeting, Severity::Plain);
-        if last_typed.is_some_and(|typed| typed != file) {
-            monitor.add_tip("this run was piped, and epaxos-tui resume --typed opens the last one that you typed");
-        }
-        monitor
-    })
+    monitor::look_at(screen, config, |monitor| monitor.with_opened_run(&name(typed), run))
 }
 
 /// Replays a run with a progress bar. The tree keeps the result, so that the monitor opens at once.
-fn replay_to_end(run_tree: &mut RunTree) -> anyhow::Result<()> {
+pub(super) fn replay_to_end(run_tree: &mut RunTree) -> anyhow::Result<()> {
     let mut seek = run_tree.start_seek(BranchId::MAIN, u64::MAX);
     let bar = terminal::progress_bar()?;
     while !run_tree.continue_seek(&mut seek, STEPS_AT_ONCE)? {

@@ -306,7 +306,7 @@ impl TerminalMonitor<'_> {
         let processed = weight(&event);
         let effects = self.app.update_at(self.start.elapsed(), event);
         while let Some(task) = self.app.call(Monitor::take_task) {
-            self.workers.run(task);
+            self.workers.run(task, self.visit.folder().cloned());
         }
         self.link.backlog.acknowledge(processed);
         for effect in effects {

@@ -1,7 +1,8 @@
 //! The folder in which the monitor remembers the user's place between two starts.
 //!
 //! `state.json` has the command history, the theme and the progress in lessons. `wins.json` has the
-//! winning runs of challenges, and `runs/` the last runs. Only their owner can read the files, because
+//! winning runs of challenges, `runs/` the last runs, and `kept/` those with a name.
+//! Only their owner can read the files, because
 //! commands contain keys and values.
 
 use std::collections::BTreeMap;
@@ -91,7 +92,7 @@ impl StateFolder {
 
     /// Closes the folder to other users. An earlier release has left it open.
     fn make_private(&self) {
-        private::tighten_if_ours(&self.path, |name| [STATE, WINS, RUNS].contains(&name));
+        private::tighten_if_ours(&self.path, |name| [STATE, WINS, RUNS, KEPT].contains(&name));
         private::tighten_if_ours(&self.path.join(RUNS), |name| name.starts_with("run-"));
     }
 
@@ -117,7 +118,7 @@ impl StateFolder {
     }
 
     /// Saves the run of a monitor, and what the user has changed since `start`. Keeps the changes of
-    /// other monitors in the meantime, and a file that it cannot read.
+    /// other monitors in the meantime, and a file that it cannot read. Returns whether it has saved a run.
     pub(crate) fn save(
         &self,
         kind: RunSource,
@@ -125,7 +126,7 @@ impl StateFolder {
         prompt: &Prompt,
         start: &UserState,
         theme: Option<Theme>,
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<bool> {
         // After a panic the run may be damaged, and the history must not suffer from that.
         let run = catch_unwind(AssertUnwindSafe(|| self.save_run_of(monitor, kind)))
             .unwrap_or_else(|_| Err(anyhow::anyhow!("cannot save the run")));
@@ -139,32 +140,39 @@ impl StateFolder {
             &start.lessons,
             &monitor.context().settings.lessons,
         );
-        write(&self.path, STATE, &serde_json::to_vec(&state)?).and(run).map(drop)
+        write(&self.path, STATE, &serde_json::to_vec(&state)?).and(run)
     }
 
     /// Saves the run of a monitor. Returns false if it is not a run to save.
     pub(crate) fn save_run_of(&self, monitor: &Monitor, kind: RunSource) -> anyhow::Result<bool> {
         let cx = &monitor.context();
-        if cx.is_run_saved() {
-            let run = SavedRun::new(&cx.timeline.run_tree, &cx.timeline.bookmarks);
-            self.save_run(&run.map_err(anyhow::Error::msg).context("cannot save the run")?, kind)?;
+        if !cx.is_run_saved() {
+            return Ok(false);
         }
-        Ok(cx.is_run_saved())
+        let run = SavedRun::new(&cx.timeline.run_tree, &cx.timeline.bookmarks);
+        let content =
+            serde_json::to_vec(&run.map_err(anyhow::Error::msg).context("cannot save the run")?)?;
+        // A lecture that was only shown needs no copy, which would remove another run.
+        if !cx.timeline.is_live()
+            && self.kept_runs().values().any(|file| has_content(file, &content))
+        {
+            return Ok(false);
+        }
+        self.save_run(&content, kind).map(|()| true)
     }
 
-    fn save_run(&self, run: &SavedRun, kind: RunSource) -> anyhow::Result<()> {
+    fn save_run(&self, content: &[u8], kind: RunSource) -> anyhow::Result<()> {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
         let folder = self.path.join(RUNS);
         let name = |kind: RunSource| format!("run-{now:020}{}", kind.name_ending());
-        let content = serde_json::to_vec(run)?;
         // A run that the user has resumed and only looked at keeps its file and its kind. A copy would remove
         // another run, or make a piped run count as typed.
-        if let Some(saved) = self.runs().into_iter().find(|file| has_content(file, &content))
+        if let Some(saved) = self.runs().into_iter().find(|file| has_content(file, content))
             && fs::rename(&saved, folder.join(name(RunSource::of(&saved)))).is_ok()
         {
             return Ok(());
         }
-        write(&folder, &name(kind), &content)?;
+        write(&folder, &name(kind), content)?;
         let mut bytes = 0;
         for (age, file) in self.runs().iter().filter(|file| RunSource::of(file) == kind).enumerate()
         {
@@ -175,6 +183,30 @@ impl StateFolder {
             }
         }
         Ok(())
+    }
+
+    /// Keeps a run under a name, until the user replaces it or removes its file.
+    pub(crate) fn keep_run(&self, name: &str, content: &str, replace: bool) -> anyhow::Result<()> {
+        let _lock = self.lock();
+        let folder = self.path.join(KEPT);
+        let file = format!("{name}.json");
+        if !replace && folder.join(&file).exists() {
+            anyhow::bail!("a run named {name} already exists; use save! {name} to replace it");
+        }
+        write(&folder, &file, content.as_bytes())
+    }
+
+    /// Returns the runs that have a name, and their files.
+    pub(crate) fn kept_runs(&self) -> BTreeMap<String, PathBuf> {
+        let named = |entry: fs::DirEntry| {
+            Some((entry.file_name().to_str()?.strip_suffix(".json")?.to_owned(), entry.path()))
+        };
+        fs::read_dir(self.path.join(KEPT))
+            .into_iter()
+            .flatten()
+            .flatten()
+            .filter_map(named)
+            .collect()
     }
 
     /// Returns the files of the saved runs, newest first.
@@ -209,6 +241,7 @@ fn write(folder: &Path, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
 const STATE: &str = "state.json";
 const WINS: &str = "wins.json";
 const RUNS: &str = "runs";
+const KEPT: &str = "kept";
 
 /// The total size from which older runs of a kind are removed.
 const RUN_BYTES_MAX: u64 = 100_000_000;

@@ -61,6 +61,10 @@ impl Visit {
         (visit, monitor)
     }
 
+    pub(crate) fn folder(&self) -> Option<&StateFolder> {
+        self.folder.as_ref()
+    }
+
     /// Returns the wins that all monitors have stored so far.
     pub(crate) fn stored_wins(&self) -> Result<Wins, String> {
         let stored = self.folder.as_ref().map(StateFolder::wins).transpose();
@@ -96,10 +100,10 @@ impl Visit {
     ) -> anyhow::Result<Option<String>> {
         monitor.show_home();
         let Some(folder) = self.folder else { return Ok(None) };
-        folder.save(self.source, monitor, prompt, &self.start, chosen)?;
+        let is_saved = folder.save(self.source, monitor, prompt, &self.start, chosen)?;
         let part = saved_part(monitor).map(|part| format!(" {part}")).unwrap_or_default();
         let sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
-        Ok(monitor.context().is_run_saved().then_some(sentence))
+        Ok(is_saved.then_some(sentence))
     }
 
     /// Returns the lines of earlier visits, the oldest first.

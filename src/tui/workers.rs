@@ -11,13 +11,14 @@ use ratatui::buffer::Buffer;
 use tokio::sync::mpsc;
 
 use crate::tui::clipboard::{copy_request, copy_with_tool};
+use crate::tui::state_folder::StateFolder;
 use epaxos_files::output::{Claim, IfExists, WriteError, write_numbered};
 use epaxos_observe::text::count::counted;
 use epaxos_screens::Task;
 use epaxos_screens::TaskResult;
 use epaxos_screens::Ticket;
 use epaxos_screens::cells::theme::Theme;
-use epaxos_screens::exporting::Export;
+use epaxos_screens::exporting::ExportedFile;
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
 
@@ -112,9 +113,9 @@ impl Workers {
     }
 
     /// Runs a task of the monitor, and writes its file.
-    pub(crate) fn run(&mut self, task: Task) {
+    pub(crate) fn run(&mut self, task: Task, folder: Option<StateFolder>) {
         self.spawn(task.ticket(), task.makes_file(), move || match task.run() {
-            Some(TaskResult::File(target, text)) => WorkerResult::new(write_export(&target, &text)),
+            Some(TaskResult::File(file)) => WorkerResult::new(write_export(&file, folder.as_ref())),
             result => WorkerResult { result, ..WorkerResult::new(Ok(String::new())) },
         });
     }
@@ -153,15 +154,26 @@ fn copy(text: &str) -> WorkerResult {
     })
 }
 
-/// Writes the text of an export. Returns a sentence about the file.
-pub(crate) fn write_export(target: &Export, text: &str) -> Result<String, String> {
-    let Export { format, .. } = *target;
+/// Writes an export, or keeps a run in the state folder. Returns a sentence about it.
+pub(crate) fn write_export(
+    export: &ExportedFile,
+    folder: Option<&StateFolder>,
+) -> Result<String, String> {
+    let ExportedFile { target, text, about, .. } = export;
+    if let Some(name) = target.run_name() {
+        let folder =
+            folder.ok_or(format!("this monitor has no state folder; use save {name}.json"))?;
+        folder.keep_run(name, text, target.replace).map_err(|error| format!("{error:#}"))?;
+        // The name has no sign that a shell would read within quotation marks.
+        let word = if name.contains(' ') { format!("\"{name}\"") } else { name.to_owned() };
+        return Ok(export.with_remark(format!("saved {about}; epaxos-tui resume {word} opens it")));
+    }
     let file = match &target.file {
-        None => write_numbered(Path::new("."), "epaxos", format.extension(), text)
+        None => write_numbered(Path::new("."), "epaxos", target.format.extension(), text)
             .map_err(|error| error.to_string())?,
-        Some(file) => write(file, target.replace, text, &format!("export! {format}"))?,
+        Some(file) => write(file, target.replace, text, &target.replacing())?,
     };
-    Ok(format!("wrote {}, to {file}", format.about()))
+    Ok(export.with_remark(format!("wrote {about}, to {file}")))
 }
 
 fn save(target: &Save, screen: &Buffer, theme: Theme) -> Result<String, String> {
@@ -209,7 +221,7 @@ mod tests {
     use epaxos_analysis::export::{Format, export};
     use epaxos_observe::events::cluster_event::ClusterConfig;
     use epaxos_observe::view::View;
-    use epaxos_screens::exporting::ExportFormat;
+    use epaxos_screens::exporting::{Export, ExportFormat};
 
     #[test]
     fn an_export_replaces_an_existing_file_only_on_request() {
@@ -217,15 +229,20 @@ mod tests {
         let file = folder.path().join("graph.dot").display().to_string();
         let view = View::new(ClusterConfig::new(3));
         let format = ExportFormat::View(Format::Dot);
-        let mut target = Export { format, file: Some(file.clone()), replace: false };
+        let mut export = ExportedFile {
+            target: Export { format, file: Some(file.clone()), replace: false },
+            text: export(Format::Dot, &view),
+            about: format.about().to_owned(),
+            remark: None,
+        };
         let wrote = format!("wrote the dependency graph, for Graphviz, to {file}");
-        assert_eq!(write_export(&target, &export(Format::Dot, &view)), Ok(wrote.clone()));
+        assert_eq!(write_export(&export, None), Ok(wrote.clone()));
         let exists =
             format!("the file {file} already exists; use export! dot {file} to replace it");
-        assert_eq!(write_export(&target, &export(Format::Dot, &view)), Err(exists));
-        target.replace = true;
-        assert_eq!(write_export(&target, &export(Format::Dot, &view)), Ok(wrote));
+        assert_eq!(write_export(&export, None), Err(exists));
+        export.target.replace = true;
+        assert_eq!(write_export(&export, None), Ok(wrote));
         let text = std::fs::read_to_string(&file).expect("the file exists");
-        assert_eq!(text, export(Format::Dot, &view));
+        assert_eq!(text, export.text);
     }
 }

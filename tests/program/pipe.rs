@@ -262,3 +262,52 @@ fn resume_says_if_no_run_was_typed() {
     home.pipe("get x\n", "resume").success().stderr("");
     home.pipe("get x\n", "resume --typed").code(1).stderr(contains("no typed run is saved"));
 }
+
+#[test]
+fn a_named_run_outlasts_all_others_and_opens_at_its_first_bookmark() {
+    let home = Home::new();
+    fs::create_dir(home.0.path().join("epaxos-tui")).unwrap();
+    fs::write(home.0.path().join("epaxos-tui/config.toml"), "saved-runs = 1").unwrap();
+    let lecture = "put x 1\nbookmark one\nput x 2\nwhat-if #10 drop\nbookmark two\nsave week 3\nsave talk.json\n";
+    home.pipe(lecture, "").success().stdout(contains("resume \"week 3\" opens it"));
+    home.pipe("put y 1\nsave week 3\n", "")
+        .code(1)
+        .stderr(contains("use save! week 3 to replace it"));
+    home.pipe("put z 1\nput z 2\n", "").success();
+
+    let listed = printed(&home.pipe("", "resume --list").success());
+    let rows: Vec<_> = listed.lines().skip(1).collect();
+    assert!(
+        rows[0].starts_with("week 3 ") && rows[0].ends_with("18 steps, 1 branch, 2 bookmarks"),
+        "{listed}"
+    );
+    assert!(
+        rows.len() == 2 && rows[1].starts_with("1 ") && rows[1].ends_with("18 steps, piped"),
+        "{listed}"
+    );
+    home.command(program_path())
+        .args(["resume", "week 3"])
+        .write_stdin("logs\n")
+        .assert()
+        .success();
+    home.pipe("get z\n", "resume 1").success().stdout(contains("get z = 2"));
+    for arguments in [
+        ["resume", "week 3"],
+        ["replay", "week 3"],
+        ["resume", "talk.json"],
+        ["replay", "talk.json"],
+    ] {
+        let mut command = home.command(program_path());
+        let shown = command.args(arguments).write_stdin("get x\nnext-bookmark\nget x\n").assert();
+        shown
+            .success()
+            .stdout(contains("get x = 1").and(contains("2 of 2: two")).and(contains("get x = 2")));
+    }
+    home.pipe("", "replay talk.json --check")
+        .success()
+        .stdout(contains("every step of the saved run is possible"));
+    home.pipe("", "resume week").code(1).stderr(contains("week is neither a saved run nor a file"));
+    let saved = fs::read(home.0.path().join("talk.json")).unwrap();
+    fs::write(home.0.path().join("cut.json"), &saved[..saved.len() / 2]).unwrap();
+    home.pipe("", "replay cut.json").code(1).stderr(contains("cut.json: the saved run is damaged"));
+}

@@ -176,12 +176,12 @@ impl Screens {
         }
     }
 
-    /// Returns the visible part of the space-time diagram, or the last steps if it is not visible.
+    /// Returns the settings of the space-time diagram if it is visible, and otherwise the filter of the trace.
     pub(crate) fn diagram(&self, cx: &Context) -> DiagramPart {
-        match self.layout(cx).place(PaneId::SpaceTime, PaneId::SpaceTime) {
-            place if place.area.is_empty() => DiagramPart::last_steps(cx.view()),
-            place => self.panes.of::<SpaceTimePane>().visible_part(place, cx),
+        if self.layout(cx).place(PaneId::SpaceTime, PaneId::SpaceTime).area.is_empty() {
+            return DiagramPart { filter: cx.trace_filter.clone(), ..DiagramPart::default() };
         }
+        self.panes.of::<SpaceTimePane>().settings(cx)
     }
 
     /// Returns the focused pane.

@@ -2,7 +2,6 @@
 
 use crate::{host, wins};
 use epaxos_observe::text::count::counted;
-use epaxos_screens::exporting::Export;
 use epaxos_screens::{App, UiEffect, picture};
 
 /// Performs such an effect, and ignores all others.
@@ -25,9 +24,14 @@ pub(crate) fn perform(app: &mut App, effect: UiEffect) {
                 &format!("downloading the panes as {name}"),
             );
         }
-        UiEffect::Write(Export { format, file, .. }, text) => {
-            let name = file.unwrap_or_else(|| format!("epaxos.{}", format.extension()));
-            host::download(&name, &text, &format!("downloading {}, as {name}", format.about()));
+        UiEffect::Write(file) => {
+            let extension = file.target.format.extension();
+            let name = match (&file.target.file, file.target.run_name()) {
+                (Some(name), None) => name.clone(),
+                (_, name) => format!("{}.{extension}", name.unwrap_or("epaxos")),
+            };
+            let sentence = file.with_remark(format!("downloading {}, as {name}", file.about));
+            host::download(&name, &file.text, &sentence);
         }
         _ => {}
     }

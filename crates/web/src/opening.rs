@@ -7,6 +7,7 @@ use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::script::command::{Burst, ScriptCommand};
 use epaxos_core::timeline::link::{Link, LinkedLesson};
 use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_protocol::terms::command::shown;
 use epaxos_screens::Monitor;
 use epaxos_screens::action::Action;
@@ -83,11 +84,11 @@ fn open_lesson(visit: &mut Visit, lesson: &LinkedLesson) -> Result<(), String> {
     Err(format!("the link names the lesson {word}; this page has 1 to {count}"))
 }
 
-/// Opens a recording, a token, a link, a lesson or a challenge. The content tells which one a file is.
+/// Opens a recording, a saved run, a token, a link, a lesson or a challenge. The content tells which one a file is.
 pub(crate) fn open_file(visit: &mut Visit, file: &str, text: &str) -> Result<(), String> {
     if Link::is_one(text) && LinkedLesson::of(text).is_some() {
         open_link(visit, text)?;
-    } else if OpenedRun::is_one(text) {
+    } else if OpenedRun::is_one(text) || SavedRun::is_one(text.as_bytes()) {
         let name = shown::name(file);
         visit.open_run(&name, OpenedRun::read(&name, text.as_bytes())?);
     } else if Challenge::is_one(text) {

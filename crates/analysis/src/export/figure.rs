@@ -49,13 +49,11 @@ impl Figure {
     }
 }
 
-const STYLE: &str = r##"<defs><marker id="tip" viewBox="0 0 10 10" refX="14" refY="5" markerUnits="userSpaceOnUse" markerWidth="8" markerHeight="8" orient="auto"><polygon points="0,0 10,5 0,10"/></marker></defs>
-<style>
+const STYLE: &str = r##"<style>
 path { stroke: #000; fill: none }
 text { font: 12px Helvetica, Arial, sans-serif; stroke: #fff; stroke-width: 3px; stroke-linejoin: round; paint-order: stroke }
-.lane { stroke: #aaa } .message { marker-end: url(#tip) } .dashed { stroke-dasharray: 4 3 }
-.dot { stroke-width: 7; stroke-linecap: round } .call { stroke-width: 6; stroke: #0072b2 }
-.note { fill: #444 } text.strong { font-weight: bold } .message.strong { stroke-width: 2.5 }
+.dashed { stroke-dasharray: 4 3 } .call { stroke-width: 6; stroke: #0072b2 }
+.note { fill: #444 } text.strong { font-weight: bold }
 path.bad { stroke: #b34700 } text.bad { fill: #b34700; font-weight: bold }
 </style>
 <rect width="100%" height="100%" fill="#fff"/>"##;

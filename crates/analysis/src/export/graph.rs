@@ -31,7 +31,7 @@ pub(crate) struct DependencyGraph<'a> {
     pub components: Vec<Component>,
     /// The replica whose order of execution the export shows.
     pub observer: ReplicaId,
-    /// The position of each instance in that order, from 1.
+    /// The position of each instance in that order, from 0 as on the screen.
     pub order: BTreeMap<InstanceId, u64>,
     /// Whether the replicas are another implementation, whose executions are unknown.
     is_inferred: bool,
@@ -276,7 +276,7 @@ fn order(
     nodes: &BTreeMap<InstanceId, Option<&InstanceView>>,
 ) -> BTreeMap<InstanceId, u64> {
     let instances = &view.replica(observer).instances;
-    let place = |id: &InstanceId| Some((*id, instances.get(*id)?.order? + 1));
+    let place = |id: &InstanceId| Some((*id, instances.get(*id)?.order?));
     nodes.keys().filter_map(place).collect()
 }
 

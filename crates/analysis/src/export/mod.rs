@@ -4,7 +4,7 @@
 //!                        ┌─► shiviz    events with vector clocks, for ShiViz
 //!   View, its log ──────►├─► mermaid   a sequence diagram, for Mermaid
 //!                        ├─► html      a web page with every step
-//!                        ├─► space_time, history   figures for print
+//!                        ├─► space_time, history   figures for slides and print
 //!                        ├─► trace     its lines, with their times
 //!                        │
 //!   View, its replicas ─►├─► graph ──► dot, svg   the dependency graph
@@ -132,7 +132,10 @@ pub fn export(format: Format, view: &View) -> String {
         Format::Html => {
             html::page("A run of Egalitarian Paxos", &[("", view)], &serde_json::Value::Null)
         }
-        Format::SpaceTime => space_time::picture(view, &space_time::DiagramPart::last_steps(view)),
+        Format::SpaceTime => {
+            let diagram = space_time::picture(view, &space_time::DiagramPart::default());
+            diagram.expect("only a range can fail").svg
+        }
         Format::History => history::of_run(view),
         Format::Trace => trace::text(view, &Query::default()),
     }

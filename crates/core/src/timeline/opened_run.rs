@@ -1,10 +1,11 @@
-//! Opens a run in any of the forms that users pass on: a recording, a token or a link.
+//! Opens a run in any of the forms that users pass on: a recording, a saved run, a token or a link.
 
 use crate::timeline::branch_format::{is_token, of_token};
 use crate::timeline::link::Link;
 use crate::timeline::reader::Recorded;
+use crate::timeline::saved_run::{Bookmarks, SavedRun};
 
-/// A run that was read, and replayed once.
+/// A run that was read. If it has digests, it was replayed once to compare them.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct OpenedRun {
@@ -14,6 +15,8 @@ pub struct OpenedRun {
     pub problems: Vec<String>,
     /// The number of steps before the position to show. It may exceed those of the run.
     pub at: u64,
+    /// Only a saved run has any.
+    pub bookmarks: Bookmarks,
 }
 
 impl OpenedRun {
@@ -25,7 +28,7 @@ impl OpenedRun {
         text.starts_with('{') || is_token(text) || Link::is_one(text)
     }
 
-    /// Reads a recording, a token or a link. `name` stands in the error about something else.
+    /// Reads a run in any of its forms. `name` stands in the error about something else.
     pub fn read(name: &str, bytes: &[u8]) -> Result<Self, String> {
         match std::str::from_utf8(bytes) {
             Ok(text) if is_token(text) => Self::replay(name, of_token(text)?, u64::MAX),
@@ -33,6 +36,16 @@ impl OpenedRun {
                 Link::Run(recording, at) => Self::replay(name, recording, at),
                 _ => Err("the link has no run; the command share copies one that has".to_owned()),
             },
+            _ if SavedRun::is_one(bytes) => {
+                let (run_tree, bookmarks) = SavedRun::read(bytes)
+                    .map_err(|reason| format!("{name}: the saved run is damaged: {reason}"))?;
+                Ok(Self {
+                    recorded: Recorded::of(run_tree),
+                    problems: Vec::new(),
+                    at: u64::MAX,
+                    bookmarks,
+                })
+            }
             _ => Self::replay(name, bytes, u64::MAX),
         }
     }
@@ -43,6 +56,6 @@ impl OpenedRun {
         let difference = recorded.verify().err();
         let mut problems: Vec<String> = recorded.damage.iter().map(ToString::to_string).collect();
         problems.extend(difference.map(|difference| difference.to_string()));
-        Ok(Self { recorded, problems, at })
+        Ok(Self { recorded, problems, at, bookmarks: Bookmarks::new() })
     }
 }

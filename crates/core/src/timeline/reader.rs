@@ -92,6 +92,18 @@ pub enum Difference {
 }
 
 impl Recorded {
+    /// Returns a run without digests.
+    pub(super) fn of(run_tree: RunTree) -> Self {
+        Self {
+            run_tree,
+            digests: Vec::new(),
+            has_comparable_digests: true,
+            damage: None,
+            why: None,
+            has_changes: false,
+        }
+    }
+
     /// Reads a file of any content. The run ends before the first line that is not valid.
     pub fn read(file: impl AsRef<[u8]>) -> Result<Self, NotARecording> {
         Self::read_within(file.as_ref(), &mut Allowance::of(file.as_ref().len()))
@@ -106,15 +118,7 @@ impl Recorded {
         let first = as_text(first).map_err(NotARecording::Header)?;
         let (header, has_comparable_digests) = header(first)?;
         let run_tree = RunTree::new(header.config().map_err(NotARecording::Header)?);
-        let digests = Vec::new();
-        let mut recorded = Self {
-            run_tree,
-            digests,
-            has_comparable_digests,
-            damage: None,
-            why: None,
-            has_changes: false,
-        };
+        let mut recorded = Self { has_comparable_digests, ..Self::of(run_tree) };
         let (mut ended, mut last) = (false, 1);
         for (line, bytes) in lines {
             last = line;

@@ -10,6 +10,7 @@ use crate::timeline::reader::Recorded;
 use crate::timeline::saved_run::inputs::Inputs;
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::text::count::counted;
 
 /// Named positions: a branch, and the number of steps before the position.
 pub type Bookmarks = BTreeMap<String, (BranchId, u64)>;
@@ -50,6 +51,26 @@ impl SavedRun {
         Ok(Self(branches.collect()))
     }
 
+    /// Whether a file begins like a saved run: as a JSON array of objects.
+    pub fn is_one(bytes: &[u8]) -> bool {
+        without_bom(bytes).iter().filter(|byte| !byte.is_ascii_whitespace()).take(2).eq(b"[{")
+    }
+
+    /// Reads a file, and [rebuilds](Self::restore) its tree.
+    pub fn read(bytes: &[u8]) -> Result<(RunTree, Bookmarks), String> {
+        let run: Self =
+            serde_json::from_slice(without_bom(bytes)).map_err(|error| error.to_string())?;
+        run.restore()
+    }
+
+    /// Says how much a run has, as in `86 steps, 2 branches, 3 bookmarks`.
+    pub fn summary(tree: &RunTree, bookmarks: &Bookmarks) -> String {
+        let others = [(tree.iter().count() - 1, "branch"), (bookmarks.len(), "bookmark")];
+        let others = others.into_iter().filter(|(count, _)| *count > 0);
+        let steps = counted(tree.main().len(), "step");
+        others.fold(steps, |all, (count, thing)| format!("{all}, {}", counted(count, thing)))
+    }
+
     /// Rebuilds the tree. Fails if a step is malformed. Its replay reports a step that is impossible.
     pub fn restore(self) -> Result<(RunTree, Bookmarks), String> {
         let mut tree = None::<RunTree>;
@@ -82,6 +103,11 @@ impl SavedRun {
         }
         Ok((tree.ok_or("the file has no run")?, all))
     }
+}
+
+/// An editor may add the mark.
+fn without_bom(bytes: &[u8]) -> &[u8] {
+    bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes)
 }
 
 /// Returns the run of a recording, or `None` if it is damaged. Fails if a step has another effect than it had.

@@ -300,19 +300,19 @@ impl RunTree {
         (at..end).filter_map(move |at| self.step(id, at))
     }
 
+    /// Whether a position lies on the way of a branch: in it, or in the steps that it shares with an ancestor.
+    pub fn passes(&self, id: BranchId, (branch, at): (BranchId, u64)) -> bool {
+        branch == id || self.ancestors(id).into_iter().any(|(own, end)| own == branch && at <= end)
+    }
+
     /// Returns the positions, in order, at which a branch forks from its parent or another branch
     /// forks from it.
     pub fn forks(&self, id: BranchId) -> Vec<u64> {
-        let mut line = self.ancestors(id);
-        line.push((id, u64::MAX));
-        let on_line = |(from, at): (BranchId, u64)| {
-            line.iter().any(|(branch, end)| *branch == from && at <= *end)
-        };
         let mut forks: Vec<u64> = self
             .branches
             .values()
             .filter_map(|it| it.fork)
-            .filter(|it| on_line(*it))
+            .filter(|it| self.passes(id, *it))
             .map(|it| it.1)
             .collect();
         forks.sort_unstable();

@@ -8,7 +8,7 @@ use crate::causality::{Moment, VectorClock};
 use crate::events::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
 use epaxos_protocol::terms::command::Command;
-use epaxos_protocol::terms::id::{InstanceId, MessageId, REPLICAS_MAX};
+use epaxos_protocol::terms::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::instance::Phase;
 use epaxos_protocol::terms::message::{Envelope, Message};
 
@@ -218,6 +218,14 @@ impl Log {
 }
 
 impl Entry {
+    /// Returns the replica at which a diagram shows the step: its own, or the receiver of a lost message.
+    pub fn lane(&self) -> ReplicaId {
+        match &self.step.input {
+            StepInput::Lose(envelope) => envelope.to,
+            _ => self.step.replica,
+        }
+    }
+
     /// Returns the events of the step, in order.
     pub fn events(&self) -> impl Iterator<Item = &Event> {
         self.step.effects.iter().filter_map(Effect::event)

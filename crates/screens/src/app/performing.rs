@@ -11,12 +11,12 @@ use crate::command::keys::KeyContext;
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::PaneKey;
 use crate::model::actions::checking::Obstacle;
+use crate::model::actions::exporting::start_export;
 use crate::model::actions::jobs::stop_replay;
 use crate::model::actions::playback::set_presenting;
 use crate::model::actions::questions::follow_link;
 use crate::model::actions::submitting::submit;
 use crate::model::actions::submitting::trigger;
-use crate::model::actions::tasks::start_export;
 use crate::model::context::Context;
 use crate::model::context::Navigation;
 use crate::model::context::Severity;
@@ -61,7 +61,9 @@ impl App {
                 (PaneKey::Go(to), Some(overlay)) => overlay.go(to, cx),
                 _ => self.screens.handle(key, cx),
             },
-            Action::Export(export) => start_export(cx, export, self.screens.diagram(cx)),
+            Action::Export(export, range) => {
+                start_export(cx, export, range.as_ref(), self.screens.diagram(cx))?;
+            }
             action => perform_in_monitor(self, &action)?,
         }
         self.follow_run();

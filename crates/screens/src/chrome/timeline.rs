@@ -1,5 +1,7 @@
 //! The timeline: the steps around the current position, in one line.
 
+use std::cmp::Ordering;
+
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
@@ -54,18 +56,26 @@ fn parts(area: Rect) -> (Rect, Rect) {
 /// The width from which the line shows single steps.
 const WITH_STEPS: u16 = 36;
 
+/// Returns the slider: the part that has passed, the knob, the rest, and a mark for each bookmark.
 fn knob(cx: &Context, width: u64) -> Line<'static> {
-    let (_, at) = cx.timeline.position();
-    let before = (width * at).checked_div(cx.timeline.branch().len()).unwrap_or(width);
-    let before = usize::try_from(before.min(width)).unwrap_or(0);
-    let rest = usize::try_from(width).unwrap_or(0).saturating_sub(before);
     let theme = cx.theme();
-    Line::from(vec![
-        Span::styled("━".repeat(before), theme.faint()),
-        Span::styled(glyphs::DECISION, theme.accent()),
-        Span::styled("─".repeat(rest), theme.faint()),
-    ])
+    let (branch, at) = cx.timeline.position();
+    let column =
+        |at: u64| (width * at).checked_div(cx.timeline.branch().len()).unwrap_or(width).min(width);
+    let marks: Vec<u64> = cx.timeline.bookmarks_along(branch).map(|(at, _)| column(at)).collect();
+    let sign = |here: u64| match here.cmp(&column(at)) {
+        Ordering::Equal => Span::styled(glyphs::DECISION, theme.accent()),
+        _ if marks.contains(&here) => Span::styled(BOOKMARK, theme.accent()),
+        Ordering::Less => Span::styled("━", theme.faint()),
+        Ordering::Greater => Span::styled("─", theme.faint()),
+    };
+    (0..=width).map(sign).collect()
 }
+
+const BOOKMARK: &str = "┃";
+
+/// The most columns of the name of a bookmark.
+const NAME_MAX: usize = 16;
 
 /// A step on the timeline, or a sign for omitted steps.
 struct TimelineCell {
@@ -85,9 +95,18 @@ fn cells(cx: &Context, width: usize) -> Vec<TimelineCell> {
     // A third of the line is for the steps after the current position, if any.
     let mut behind = if end > at { left * 2 / 3 } else { left };
     let cut = || TimelineCell { at: None, span: Span::styled("…", theme.dim()) };
+    let bookmarks: Vec<_> = cx.timeline.bookmarks_along(cx.timeline.position().0).collect();
+    let marks_at = |position: u64| {
+        let here = bookmarks.iter().filter(move |(at, _)| *at == position);
+        here.map(move |(_, name)| {
+            let words = format!(" {BOOKMARK}{} ", text::cut(name, NAME_MAX));
+            TimelineCell { at: Some(position), span: Span::styled(words, theme.accent()) }
+        })
+    };
+    // A bookmark stands before the first step of its chapter.
+    let with_marks = |number: u64| marks_at(number).chain([cell(cx, number, number + 1 == at)]);
     let mut cells = Vec::new();
-    for number in (0..at).rev() {
-        let cell = cell(cx, number, number + 1 == at);
+    for cell in (0..at).flat_map(with_marks).rev() {
         let needed = cell.span.width();
         if needed > behind {
             cells.push(cut());
@@ -98,8 +117,7 @@ fn cells(cx: &Context, width: usize) -> Vec<TimelineCell> {
         cells.push(cell);
     }
     cells.reverse();
-    for number in at..end {
-        let cell = cell(cx, number, false);
+    for cell in (at..end).flat_map(with_marks).chain(marks_at(end)) {
         let needed = cell.span.width();
         if needed > left {
             cells.push(cut());

@@ -35,7 +35,7 @@ pub enum Action {
     /// Explain a command, a topic or a term. Without a name, show the overview.
     Help(String),
     Glossary(String),
-    Export(Export),
+    Export(Export, Option<StepRange>),
     Token,
     Share,
     RunLive,
@@ -74,6 +74,9 @@ pub enum PastAction {
     PreviousFork,
     NextFork,
     Bookmark(Option<String>),
+    Bookmarks,
+    PreviousBookmark,
+    NextBookmark,
     Branch(Option<String>),
     Branches,
     Switch(String),
@@ -97,6 +100,13 @@ pub enum Destination {
     /// After the step with this number.
     Step(u64),
     Bookmark(String),
+}
+
+/// The steps between two positions. A step that is an end belongs to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StepRange {
+    pub from: Destination,
+    pub to: Destination,
 }
 
 /// A step through the lessons and the challenges.
@@ -214,7 +224,7 @@ impl Action {
             | Self::Player(_)
             | Self::Demo
             | Self::Reset => Needs::Screen,
-            Self::Export(Export { replace: true, .. }) | Self::RunLive | Self::Quit => {
+            Self::Export(Export { replace: true, .. }, _) | Self::RunLive | Self::Quit => {
                 Needs::Process
             }
             Self::Share => Needs::Page,

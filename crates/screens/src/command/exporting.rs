@@ -15,6 +15,8 @@ pub enum ExportFormat {
     Branch(BranchFormat),
     /// A web page with the displayed branch beside its parent.
     Comparison,
+    /// The whole run, with its branches and bookmarks. `save` writes it.
+    Run,
 }
 
 const COMPARISON: &str = "comparison";
@@ -37,6 +39,7 @@ impl ExportFormat {
             Self::View(format) => format.extension(),
             Self::Branch(format) => format.extension(),
             Self::Comparison => Format::Html.extension(),
+            Self::Run => "json",
         }
     }
 
@@ -46,6 +49,7 @@ impl ExportFormat {
             Self::View(format) => format.about(),
             Self::Branch(format) => format.about(),
             Self::Comparison => "a web page with this branch beside its parent",
+            Self::Run => "the run",
         }
     }
 
@@ -69,6 +73,7 @@ impl fmt::Display for ExportFormat {
             Self::View(format) => format.name(),
             Self::Branch(format) => format.name(),
             Self::Comparison => COMPARISON,
+            Self::Run => "run",
         })
     }
 }
@@ -96,5 +101,76 @@ impl Export {
             check_file_name(Path::new(file), format.extension())?;
         }
         Ok(Self { format, file, replace })
+    }
+
+    /// Checks where a run is to be saved: in a JSON file, or under a name.
+    pub(crate) fn of_run(place: String, replace: bool) -> Result<Self, String> {
+        if !is_run_file(&place) {
+            check_run_name(&place)?;
+        }
+        Ok(Self { format: ExportFormat::Run, file: Some(place), replace })
+    }
+
+    /// Returns the name under which the state folder is to keep a run. `None` for a file.
+    pub fn run_name(&self) -> Option<&str> {
+        self.file.as_deref().filter(|file| self.format == ExportFormat::Run && !is_run_file(file))
+    }
+
+    /// Returns the command that replaces an existing file, without the file.
+    pub fn replacing(&self) -> String {
+        match self.format {
+            ExportFormat::Run => "save!".to_owned(),
+            format => format!("export! {format}"),
+        }
+    }
+}
+
+fn is_run_file(place: &str) -> bool {
+    Path::new(place).extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
+}
+
+/// The name becomes that of a file, and an argument of `resume`.
+fn check_run_name(name: &str) -> Result<(), String> {
+    let extension = Path::new(name).extension().and_then(|extension| extension.to_str());
+    if name.contains('/') || extension.is_some_and(|it| it.starts_with(char::is_alphabetic)) {
+        return Err(format!(
+            "\"{name}\" should end in .json for the run, or in .txt or .svg for the screen"
+        ));
+    }
+    let is_plain = name.chars().all(|sign| sign.is_alphanumeric() || " -_.".contains(sign));
+    // `resume 2` opens the run before the last.
+    let is_number = name.chars().all(|sign| sign.is_ascii_digit());
+    if !is_plain
+        || is_number
+        || !name.starts_with(char::is_alphanumeric)
+        || name.len() > NAME_BYTES_MAX
+    {
+        return Err(format!(
+            "the name of a run is up to {NAME_BYTES_MAX} bytes of letters, digits, spaces and - _ . and is no \
+             number, as in save lecture-3"
+        ));
+    }
+    Ok(())
+}
+
+const NAME_BYTES_MAX: usize = 100;
+
+/// The result of an export, for the front end to write.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExportedFile {
+    /// Where it goes.
+    pub target: Export,
+    /// Its content.
+    pub text: String,
+    /// What it contains, as in `the counters, as a table`.
+    pub about: String,
+    /// What it lacks, if a user might expect it.
+    pub remark: Option<String>,
+}
+
+impl ExportedFile {
+    /// Completes a sentence about the file with the remark.
+    pub fn with_remark(&self, sentence: String) -> String {
+        self.remark.iter().fold(sentence, |sentence, remark| format!("{sentence}; {remark}"))
     }
 }

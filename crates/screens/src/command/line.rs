@@ -108,10 +108,12 @@ fn is_name(line: &str) -> bool {
     line.parse::<InstanceId>().is_ok() || line.parse::<MessageId>().is_ok()
 }
 
-/// Returns the words of a line up to its comment. A step such as `#12` directly after the command begins none.
+/// Returns the words of a line up to its comment. A step such as `#12` directly after the command begins none, and
+/// neither does a range such as `#3..#12`.
 pub(crate) fn without_comment(line: &str) -> String {
     let is_kept = |(index, word): &(usize, Word)| {
-        !word.is_comment() || *index == 1 && is_step_number(word.written)
+        let is_range = word.written.split_once("..").is_some_and(|(from, _)| is_step_number(from));
+        !word.is_comment() || is_range || *index == 1 && is_step_number(word.written)
     };
     let kept = quoting::words(line).enumerate().take_while(is_kept);
     kept.map(|(_, word)| word.written).collect::<Vec<_>>().join(" ")

@@ -6,11 +6,13 @@ use crate::command::action::CourseAction;
 use crate::command::action::Destination;
 use crate::command::action::PastAction;
 use crate::command::action::ScreenAction;
+use crate::command::action::StepRange;
 use crate::command::arguments::{ArgumentError, Arguments};
-use crate::command::exporting::Export;
+use crate::command::exporting::{Export, ExportFormat};
 use crate::command::ids::{PaneId, Screen};
 use crate::command::row::Row;
 use crate::command::saving::Save;
+use epaxos_analysis::export::Format;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::cluster::ProposedOperation;
@@ -46,9 +48,14 @@ pub(crate) fn goto(line: &mut Arguments) -> Read {
 pub(crate) fn bookmark(line: &mut Arguments) -> Read {
     let name = line.word()?;
     if let Some(name) = &name
-        && (name.starts_with('#') || !matches!(destination(name), Ok(Destination::Bookmark(_))))
+        && (name.starts_with('#')
+            || name.contains("..")
+            || !matches!(destination(name), Ok(Destination::Bookmark(_))))
     {
-        return Err(format!("\"{name}\" has another meaning in goto; choose another name").into());
+        return Err(format!(
+            "\"{name}\" has another meaning in goto or export; choose another name"
+        )
+        .into());
     }
     Ok(Action::Past(PastAction::Bookmark(name)))
 }
@@ -121,14 +128,35 @@ pub(crate) fn theme(line: &mut Arguments) -> Read {
 pub(crate) fn save(line: &mut Arguments, replace: bool) -> Read {
     let file = line.text()?;
     if file.is_empty() {
-        return Err(ArgumentError::Missing("the name of a file"));
+        return Err(ArgumentError::Missing("a name for the run, or a file"));
     }
-    Ok(ScreenAction::Save(Save::new(file, replace)?).into())
+    Ok(match Save::new(&file, replace) {
+        Some(picture) => ScreenAction::Save(picture).into(),
+        None => Action::Export(Export::of_run(file, replace)?, None),
+    })
 }
 
 pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {
     let format = line.needed_word("a format and a file")?;
-    Ok(Action::Export(Export::new(&format, line.text()?, replace)?))
+    let mut words = line.words()?;
+    let range = words.iter().position(|word| is_range(word)).map(|at| words.remove(at));
+    let export = Export::new(&format, words.join(" "), replace)?;
+    let Some((from, to)) = range.as_deref().and_then(|range| range.split_once("..")) else {
+        return Ok(Action::Export(export, None));
+    };
+    if export.format != ExportFormat::View(Format::SpaceTime) {
+        return Err(format!("export {format} takes no range of steps; only space-time does").into());
+    }
+    let end = |word: &str, open| if word.is_empty() { Ok(open) } else { destination(word) };
+    let range = StepRange { from: end(from, Destination::Start)?, to: end(to, Destination::End)? };
+    Ok(Action::Export(export, Some(range)))
+}
+
+/// Whether a word is like `#3..#40` or `intro..crash`, and not a file like `../slide.svg` or `a..b.svg`.
+fn is_range(word: &str) -> bool {
+    let has_extension =
+        |to: &str| to.rsplit_once('.').is_some_and(|it| it.1.starts_with(char::is_alphabetic));
+    word.split_once("..").is_some_and(|(_, to)| !word.contains('/') && !has_extension(to))
 }
 
 fn destination(word: &str) -> Result<Destination, String> {

@@ -10,14 +10,10 @@ pub struct Save {
 }
 
 impl Save {
-    /// Checks a file name, whose extension determines the format.
-    pub(crate) fn new(file: String, replace: bool) -> Result<Self, String> {
-        let ending = file.rsplit_once('.').map(|(name, ending)| (name, ending.to_lowercase()));
-        match ending {
-            Some((name, ending)) if !name.is_empty() && ["txt", "svg"].contains(&&*ending) => {
-                Ok(Self { file: Some(file), replace })
-            }
-            _ => Err(format!("\"{file}\" should end in .txt or .svg")),
-        }
+    /// Returns the request if the extension of the file is that of a picture.
+    pub(crate) fn new(file: &str, replace: bool) -> Option<Self> {
+        let (name, ending) = file.rsplit_once('.')?;
+        let is_picture = !name.is_empty() && ["txt", "svg"].contains(&&*ending.to_lowercase());
+        is_picture.then(|| Self { file: Some(file.to_owned()), replace })
     }
 }

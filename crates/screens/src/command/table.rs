@@ -190,6 +190,15 @@ const PAST: &[Row] = &[
         .means(|| PastAction::Bookmark(None).into())
         .keys(&[char('\'')])
         .reads("bookmark here", readers::bookmark),
+    command("bookmarks", "", "List the bookmarks, which are the chapters of the run")
+        .also(&["chapters"])
+        .means(|| PastAction::Bookmarks.into()),
+    command("previous-bookmark", "", "Go back to the previous bookmark")
+        .means(|| PastAction::PreviousBookmark.into())
+        .keys(&[char('(')]),
+    command("next-bookmark", "", "Go to the next bookmark")
+        .means(|| PastAction::NextBookmark.into())
+        .keys(&[char(')')]),
     command("branch", "[NAME]", "Start a branch at this step, in the simulator")
         .means(|| PastAction::Branch(None).into())
         .keys(&[char('b')])
@@ -341,21 +350,25 @@ const FILES: &[Row] = &[
     command("copy", "", "Copy the selection as text")
         .means(|| ScreenAction::Copy.into())
         .keys(&[char('y')]),
-    command("save", "FILE", "Save the screen as text (.txt) or as a picture (.svg)")
-        .means(|| ScreenAction::Save(Save::default()).into())
-        .reads("save screen.svg", |line| readers::save(line, false)),
-    command("save!", "FILE", "Save the screen, and replace an existing file")
-        .reads("save! screen.svg", |line| readers::save(line, true)),
+    command(
+        "save",
+        "NAME|FILE",
+        "Keep the run under a name or in a .json file; or the screen, as .txt or .svg",
+    )
+    .means(|| ScreenAction::Save(Save::default()).into())
+    .reads("save lecture", |line| readers::save(line, false)),
+    command("save!", "NAME|FILE", "Save, and replace an existing run or file")
+        .reads("save! lecture", |line| readers::save(line, true)),
     command(
         "export",
-        "FORMAT [FILE]",
-        "Export as html, space-time, history, script or another format",
+        "FORMAT [BOOKMARK|FROM..TO] [FILE]",
+        "Export as html, script or another format; space-time takes a chapter or a range",
     )
     .means(|| ScreenAction::DraftExport.into())
     .keys(&[char('e')])
     .reads("export html run.html", |line| readers::export(line, false))
     .tab(tab::format),
-    command("export!", "FORMAT FILE", "Export, and replace an existing file")
+    command("export!", "FORMAT [BOOKMARK|FROM..TO] FILE", "Export, and replace an existing file")
         .reads("export! html run.html", |line| readers::export(line, true))
         .tab(tab::format),
     command("token", "", "Show and copy this branch as one line, for replay")

@@ -10,6 +10,7 @@ pub(crate) mod comparing;
 mod confirming;
 pub(crate) mod consent;
 pub(crate) mod demo;
+pub(crate) mod exporting;
 pub(crate) mod following;
 pub(crate) mod jobs;
 pub(crate) mod leaving;

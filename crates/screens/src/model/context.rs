@@ -8,6 +8,7 @@
 //! The files of `context/` have the parts of the state, and do not know the whole. The methods that
 //! change several parts are in `context/actions/`.
 
+mod bookmarks;
 pub mod checks;
 mod digests;
 pub mod faults;

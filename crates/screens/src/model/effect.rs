@@ -1,6 +1,6 @@
 //! Actions that the screen requests from its environment.
 
-use crate::command::exporting::Export;
+use crate::command::exporting::ExportedFile;
 use crate::command::saving::Save;
 use crate::model::wins::Wins;
 use epaxos_core::script::service::ScriptRequest;
@@ -16,8 +16,8 @@ pub enum UiEffect {
     Copy(String),
     /// Save a picture of the screen.
     Save(Save),
-    /// Write the text of an export to its file.
-    Write(Export, String),
+    /// Write an export or a saved run.
+    Write(ExportedFile),
     /// Copy the address of the web page, followed by this text. Only a monitor in a browser requests it.
     CopyLink(String),
     /// End the live cluster, if there is one, start an empty one with the same options, and pass it to

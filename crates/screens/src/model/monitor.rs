@@ -30,11 +30,11 @@ use crate::model::context::task::Ticket;
 use crate::model::effect::UiEffect;
 use crate::model::wins::Wins;
 use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::tree::RunTree;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::ClusterConfig;
-use epaxos_observe::text::count::counted;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -86,16 +86,21 @@ impl Monitor {
     /// Like [`Self::with_recording`], and says what the user has opened under this name.
     #[must_use]
     pub fn with_opened_run(self, name: &str, run: OpenedRun) -> Self {
-        let OpenedRun { recorded, problems, at, .. } = run;
+        let OpenedRun { recorded, problems, at, bookmarks, .. } = run;
         let steps = recorded.run_tree.main().len();
-        let mut said =
-            vec![format!("{name}: {}; p and n step back and forth", counted(steps, "step"))];
+        let summary = SavedRun::summary(&recorded.run_tree, &bookmarks);
+        let first = bookmarks.values().min().copied();
+        let keys = match first {
+            Some(_) => "Space plays a chapter, ( and ) go between them",
+            None => "p and n step back and forth",
+        };
+        let mut said = vec![format!("{name}: {summary}; {keys}")];
         let severity = if problems.is_empty() { Severity::Plain } else { Severity::Bad };
         said.extend(problems.into_iter().chain(recorded.why));
         said.extend((!recorded.has_comparable_digests).then(|| OpenedRun::NOT_COMPARED.to_owned()));
-        let mut monitor = self.with_recording(recorded.run_tree);
-        if at < steps {
-            go_to_and_report(&mut monitor.context, BranchId::MAIN, at);
+        let mut monitor = self.with_recording(recorded.run_tree).with_bookmarks(bookmarks);
+        if let Some((branch, at)) = first.or((at < steps).then_some((BranchId::MAIN, at))) {
+            go_to_and_report(&mut monitor.context, branch, at);
         }
         monitor.notify(said.join("; "), severity);
         monitor

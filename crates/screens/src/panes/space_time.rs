@@ -20,8 +20,6 @@ mod lifelines;
 mod overview;
 mod words;
 
-use std::collections::BTreeSet;
-
 use ratatui::Frame;
 use ratatui::layout::Position;
 
@@ -151,17 +149,14 @@ impl SpaceTimePane {
         }
     }
 
-    /// Returns the steps and lanes on the screen, with the zoom and the selection.
-    pub(crate) fn visible_part(&self, place: Placement, cx: &Context) -> DiagramPart {
-        let (rows, zoom) = (&self.rows, self.rows.zoom());
-        let (height, _) = rows.division(place.height(HEADINGS));
-        let visible = rows.rows().iter().skip(rows.place().offset).take(rows.page(height));
-        let entries = visible.flat_map(|row| row.also.iter().copied().chain([row.entry]));
+    /// Returns the filter, the lanes and the selection, for an export.
+    pub(crate) fn settings(&self, cx: &Context) -> DiagramPart {
+        let lanes = self.rows.lanes(cx.replicas());
         DiagramPart {
-            entries: entries.collect::<BTreeSet<_>>().into_iter().collect(),
-            lanes: rows.lanes(cx.replicas()),
-            lines: if zoom == Zoom::Overview { 0 } else { zoom.lines() },
-            selected: rows.row().map(|row| row.entry).filter(|_| !rows.follow),
+            filter: self.filter.query().clone(),
+            hidden: cx.view().ids().filter(|id| !lanes.contains(id)).collect(),
+            selected: self.rows.row().map(|row| row.entry).filter(|_| !self.rows.follow),
+            ..DiagramPart::default()
         }
     }
 

@@ -9,7 +9,7 @@ use epaxos_screens::cells::theme::Theme;
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::command::ids::Screen;
 use epaxos_screens::command::keys::KeyContext;
-use epaxos_screens::exporting::{Export, ExportFormat};
+use epaxos_screens::exporting::{Export, ExportFormat, ExportedFile};
 use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::panes::messages::MessagesPane;
 use epaxos_screens::panes::trace::TracePane;
@@ -163,8 +163,8 @@ fn invalid_commands_stay_at_the_prompt() {
         ("walk-forward", "walk-forward names a key, and is no command; ? lists the keys"),
         ("present", "present names a key, and is no command; did you mean stage?"),
         ("speed 3", "steps per second: 0.25, 0.5, 1, 2, 5, 10, 20, 40, 60"),
-        ("save picture", "should end in .txt or .svg"),
-        ("save!", "save! needs the name of a file"),
+        ("save picture.png", "or in .txt or .svg for the screen"),
+        ("save!", "save! needs a name for the run, or a file"),
         ("wlak", "unknown command 'wlak'"),
     ] {
         enter(&mut user, line);
@@ -369,6 +369,10 @@ fn bound_actions() -> Vec<Action> {
 
 #[test]
 fn the_export_command_takes_a_format_and_a_file() {
+    let written = |target: Export, text| {
+        let about = target.format.about().to_owned();
+        UiEffect::Write(ExportedFile { target, text, about, remark: None })
+    };
     let mut user = User::conflict(LARGE);
     user.press("e");
     assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "export "));
@@ -377,13 +381,13 @@ fn the_export_command_takes_a_format_and_a_file() {
     let format = Format::Svg;
     let export = Export { format: ExportFormat::View(format), file: None, replace: false };
     let text = epaxos_analysis::export::export(format, user.view());
-    assert_eq!(user.effects.pop(), Some(UiEffect::Write(export, text)));
+    assert_eq!(user.effects.pop(), Some(written(export, text)));
     enter(&mut user, "export! dot ~/graph.dot");
     let file = Some("~/graph.dot".to_owned());
     let format = Format::Dot;
     let export = Export { format: ExportFormat::View(format), file, replace: true };
     let text = epaxos_analysis::export::export(format, user.view());
-    assert_eq!(user.effects.pop(), Some(UiEffect::Write(export, text)));
+    assert_eq!(user.effects.pop(), Some(written(export, text)));
     enter(&mut user, "export png");
     assert!(user.text().contains("unknown format"), "{}", user.text());
 }

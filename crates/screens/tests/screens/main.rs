@@ -3,6 +3,7 @@
 mod breakpoints;
 mod browser;
 mod challenges;
+mod chapters;
 mod charts;
 mod checks;
 mod claims;

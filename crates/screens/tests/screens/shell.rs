@@ -85,7 +85,6 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("to scale", "topology revisited-5"),
     ("filter Commit", ""),
     ("theme light", ""),
-    ("save! screen.txt", ""),
     ("export! dot graph.dot", ""),
 ];
 

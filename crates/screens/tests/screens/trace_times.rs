@@ -40,7 +40,8 @@ fn enter_shows_the_whole_message() {
 fn the_export_has_the_filtered_lines() {
     let mut user = after_two_writes();
     go(&mut user, "filter event=reply; export trace replies.txt");
-    let [.., UiEffect::Write(_, text)] = &user.effects[..] else { panic!("{:?}", user.effects) };
+    let [.., UiEffect::Write(file)] = &user.effects[..] else { panic!("{:?}", user.effects) };
+    let text = &file.text;
     let lines: Vec<_> = text.lines().collect();
     assert!(lines[0].starts_with("# 2 of ") && lines[0].ends_with(" lines, with event=reply"));
     assert_eq!(

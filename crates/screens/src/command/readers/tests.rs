@@ -46,7 +46,7 @@ fn commands_of_the_screen_read_their_arguments() {
         ("QUIT", Action::Quit),
         ("Drop", Action::Pane(PaneKey::Drop)),
         ("export", ScreenAction::DraftExport.into()),
-        ("export mermaid 'my run.mmd'", Action::Export(export)),
+        ("export mermaid 'my run.mmd'", Action::Export(export, None)),
     ] {
         assert_eq!(parsed(line), action, "{line}");
     }
@@ -66,7 +66,10 @@ fn errors_name_the_problem_and_the_alternatives() {
     let format = error("export png");
     assert!(format.contains("\"png\"") && format.contains("shiviz, mermaid"), "{format}");
     assert_eq!(error("export! dot"), "export! dot needs the name of a file");
-    assert_eq!(error("save picture.png"), "\"picture.png\" should end in .txt or .svg");
+    assert_eq!(
+        error("save picture.png"),
+        "\"picture.png\" should end in .json for the run, or in .txt or .svg for the screen"
+    );
 }
 
 #[test]

@@ -19,6 +19,7 @@ use crate::model::actions::timeline::step_back;
 use crate::model::context::Context;
 use crate::model::context::Severity;
 use crate::model::context::showing::Showing;
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::terms::command::text;
 
@@ -41,6 +42,11 @@ pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String>
             let name = text(name.as_bytes());
             cx.notify(format!("goto {name} returns to this position"), Severity::Good);
         }
+        PastAction::Bookmarks => {
+            cx.show_result("bookmarks".to_owned(), Ok(cx.timeline.list_bookmarks()));
+        }
+        PastAction::PreviousBookmark => go_to_bookmark(cx, cx.timeline.nearest_bookmark(false)?)?,
+        PastAction::NextBookmark => go_to_bookmark(cx, cx.timeline.nearest_bookmark(true)?)?,
         PastAction::Branch(name) => begin_branch(cx, name.as_deref())?,
         PastAction::Branches => {
             cx.show_result("branches".to_owned(), Ok(cx.timeline.list_branches()));
@@ -76,6 +82,14 @@ pub(crate) fn take_back(cx: &mut Context, count: u32) {
             break;
         }
     }
+}
+
+fn go_to_bookmark(cx: &mut Context, (branch, at): (BranchId, u64)) -> Result<(), String> {
+    cx.playback.on = false;
+    go_to(cx, branch, at)?;
+    let name = cx.timeline.describe_bookmark((branch, at)).unwrap_or_default();
+    cx.notify(name, Severity::Plain);
+    Ok(())
 }
 
 fn go_to_destination(cx: &mut Context, destination: &Destination) -> Result<(), String> {

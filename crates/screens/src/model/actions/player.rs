@@ -160,7 +160,13 @@ pub(super) fn play_next_step(cx: &mut Context, now: Duration) {
     if cx.ahead() == Ahead::RecordedSteps {
         let (branch, at) = cx.timeline.position();
         go_to_and_report(cx, branch, at + 1);
-        start_branch_clock(cx);
+        // A chapter ends where the next begins.
+        if let Some(name) = cx.timeline.describe_bookmark((branch, at + 1)) {
+            cx.playback.on = false;
+            cx.notify(format!("the chapter is over; next is {name}"), Severity::Plain);
+        } else {
+            start_branch_clock(cx);
+        }
         cx.feedback.revision += 1;
         return;
     }

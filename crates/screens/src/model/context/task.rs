@@ -1,6 +1,6 @@
 //! Work that needs nothing of the monitor once it has begun. A front end with threads takes it to one of them.
 
-use crate::command::exporting::Export;
+use crate::command::exporting::ExportedFile;
 use epaxos_core::sim::SLOW_BUILD;
 use epaxos_core::timeline::search::ScheduleSearch;
 use epaxos_core::timeline::search::SearchOutcome;
@@ -29,7 +29,7 @@ pub enum TaskResult {
     /// The end of a search.
     Found(SearchOutcome),
     /// The text of a file.
-    File(Export, String),
+    File(ExportedFile),
     /// A branch as one line.
     Token(String),
     /// A sentence about a success or a failure.

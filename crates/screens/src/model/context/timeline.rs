@@ -1,8 +1,9 @@
 //! The run, its branches, and the displayed position.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use crate::command::action::Destination;
+use crate::command::action::{Destination, StepRange};
 use crate::model::context::lesson_step::{Quiz, StepFilm};
 use crate::model::context::notice::Source;
 use crate::model::context::observed::{Observed, Origin};
@@ -192,11 +193,34 @@ impl Timeline {
                 ));
             }
             Destination::Bookmark(name) => {
-                let none =
-                    || format!("unknown bookmark \"{name}\"; the command bookmark creates one");
+                let none = || format!("unknown bookmark \"{name}\"; bookmarks lists them");
                 *self.bookmarks.get(name).ok_or_else(none)?
             }
         })
+    }
+
+    /// Returns the steps of a range, and the branch that has them.
+    pub(crate) fn resolve_range(
+        &self,
+        range: &StepRange,
+    ) -> Result<(BranchId, Range<u64>), String> {
+        let (first, after) = self.resolve_destination(&range.from)?;
+        let start = after - u64::from(matches!(range.from, Destination::Step(_)));
+        let (last, end) = self.resolve_destination(&range.to)?;
+        // A bookmark in another branch means the end of that one.
+        let is_own_end =
+            range.to == Destination::End && !self.run_tree.passes(last, (first, start));
+        let branch = if is_own_end { first } else { last };
+        let end = end.min(self.run_tree.get(branch).map_or(0, Branch::len));
+        match () {
+            () if !self.run_tree.passes(branch, (first, start)) => {
+                Err("the ends of the range are in different branches".to_owned())
+            }
+            () if start >= end => {
+                Err("the range has no step; its start must come before its end".to_owned())
+            }
+            () => Ok((branch, start..end)),
+        }
     }
 
     /// Whether a live cluster exists, displayed or not.
@@ -274,16 +298,6 @@ impl Timeline {
         let fork =
             if forward { forks.find(|fork| *fork > at) } else { forks.rfind(|fork| *fork < at) };
         fork.ok_or("no fork in that direction")
-    }
-
-    /// Bookmarks the displayed position, and returns the name.
-    pub(crate) fn bookmark(&mut self, name: Option<String>) -> String {
-        let mut names = (1..=self.bookmarks.len() + 1).map(|number| format!("m{number}"));
-        let name = name
-            .or_else(|| names.find(|name| !self.bookmarks.contains_key(name)))
-            .unwrap_or_default();
-        self.bookmarks.insert(name.clone(), self.position());
-        name
     }
 
     /// Describes each branch in a line.

@@ -10,13 +10,13 @@ use crate::command::line::without_sign;
 use crate::command::row::Row;
 use crate::command::suggestion;
 use crate::model::actions::checking::Obstacle;
+use crate::model::actions::exporting::start_export;
 use crate::model::actions::jobs::cancel;
 use crate::model::actions::past::travel;
 use crate::model::actions::player::control_player;
 use crate::model::actions::run_until::execute_until;
 use crate::model::actions::schedule_search::start_search;
 use crate::model::actions::tasks::continue_job;
-use crate::model::actions::tasks::start_export;
 use crate::model::actions::tasks::start_rerun;
 use crate::model::actions::tasks::start_token;
 use crate::model::actions::typed::choose_target;
@@ -83,7 +83,11 @@ impl Monitor {
             Action::Cancel => cancel(cx)?,
             Action::Help(name) => show_help(cx, &name)?,
             Action::Glossary(word) => explain_term(cx, &word)?,
-            Action::Export(export) => start_export(cx, export, DiagramPart::last_steps(cx.view())),
+            Action::Export(export, range) => {
+                let diagram =
+                    DiagramPart { filter: cx.trace_filter.clone(), ..DiagramPart::default() };
+                start_export(cx, export, range.as_ref(), diagram)?;
+            }
             Action::Token => start_token(cx),
             Action::RunLive => start_rerun(cx),
             Action::Share => {

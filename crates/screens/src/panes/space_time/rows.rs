@@ -7,7 +7,6 @@ use crate::model::context::following::Following;
 use crate::widgets::list::ListState;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::{Entry, EntryId};
-use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::view::View;
@@ -523,7 +522,7 @@ impl SpaceTime {
     }
 
     fn add_rows(&mut self, view: &View, entry: &Arc<Entry>) {
-        if self.hidden.contains(&lane_of(entry)) || !self.matches_filter(view, entry) {
+        if self.hidden.contains(&entry.lane()) || !view.entry_matches(entry, &self.query) {
             return;
         }
         if self.folds
@@ -547,23 +546,6 @@ impl SpaceTime {
             also: Vec::new(),
             down: self.scan.down,
         }));
-    }
-
-    fn matches_filter(&self, view: &View, entry: &Arc<Entry>) -> bool {
-        self.query.is_empty()
-            || self.query.matches(&EventFields::of_entry(entry, view), || {
-                let lines: Vec<String> =
-                    TraceLine::of(entry, 0).iter().map(ToString::to_string).collect();
-                lines.join("\n")
-            })
-    }
-}
-
-/// Returns the lane of an entry: that of its replica, or of the receiver for a lost message.
-fn lane_of(entry: &Entry) -> ReplicaId {
-    match &entry.step.input {
-        StepInput::Lose(envelope) => envelope.to,
-        _ => entry.step.replica,
     }
 }
 
