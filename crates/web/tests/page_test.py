@@ -73,6 +73,17 @@ class Monitor(Page):
             page.enter(line)
         page.see("break event=drop at #1")
 
+    def test_a_load_has_lanes_of_keys_and_its_saved_run_opens_with_the_bookmarks(self):
+        page.open("#replicas=5")
+        for line in ["bookmark begin", "delay 50ms", "load 20/s conflict=50"]:
+            page.enter(line)
+        page.see("┊ waiting")
+        page.enter("load off")
+        saved = page.download("save lecture", "lecture.json")
+        page.open()
+        page.drop(saved)
+        page.see("1 bookmark; Space plays a chapter")
+
     def test_pause_step_go_back_branch_and_ask(self):
         page.open("#replicas=3")
         page.enter("pause")

@@ -109,10 +109,11 @@ fn is_name(line: &str) -> bool {
 }
 
 /// Returns the words of a line up to its comment. A step such as `#12` directly after the command begins none, and
-/// neither does a range such as `#3..#12`.
+/// neither does the range of an export, such as `#3..#12`.
 pub(crate) fn without_comment(line: &str) -> String {
     let is_kept = |(index, word): &(usize, Word)| {
-        let is_range = word.written.split_once("..").is_some_and(|(from, _)| is_step_number(from));
+        let is_range = line.trim_start().starts_with("export")
+            && word.written.split_once("..").is_some_and(|(from, _)| is_step_number(from));
         !word.is_comment() || is_range || *index == 1 && is_step_number(word.written)
     };
     let kept = quoting::words(line).enumerate().take_while(is_kept);
