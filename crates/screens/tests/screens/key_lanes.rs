@@ -20,6 +20,11 @@ fn shown(user: &User) -> BTreeSet<InstanceId> {
     words.filter_map(|word| word.parse().ok()).collect()
 }
 
+/// Returns the last instance in the order that the panes show.
+pub fn last_executed(user: &User) -> Option<InstanceId> {
+    user.view().replica(user.app.context().selection.order_observer()).executed.back().copied()
+}
+
 #[test]
 fn the_graph_has_the_newest_instances_at_every_size() {
     for (size, least) in [(SMALL, 8), ((200, 50), 30)] {
@@ -28,10 +33,9 @@ fn the_graph_has_the_newest_instances_at_every_size() {
         for _ in 0..5 {
             viewer.glance();
             let user = &viewer.user;
-            let executor = user.view().replica(user.app.context().selection.order_observer());
             let shown = shown(user);
             assert!(shown.len() >= least, "{}", user.text());
-            assert!(shown.contains(executor.executed.back().unwrap()), "{}", user.text());
+            assert!(shown.contains(&last_executed(user).unwrap()), "{}", user.text());
             assert_shows(user, &["executed ┊ waiting"]);
         }
     }
@@ -42,8 +46,7 @@ fn the_execution_order_does_not_wait_for_the_story() {
     let mut viewer = Viewer::new(5, LARGE, &[LOAD[0], LOAD[1], "graph"]);
     viewer.watch(3);
     let user = &viewer.user;
-    let executor = user.view().replica(user.app.context().selection.order_observer());
-    let newest = executor.executed.back().unwrap();
+    let newest = last_executed(user).unwrap();
     assert!(
         user.rows_of(PaneId::Execution).unwrap().concat().contains(&format!("{newest} ")),
         "{}",

@@ -12,6 +12,7 @@ use fastrand::Rng;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use crate::key_lanes::last_executed;
 use crate::user::User;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, picture};
@@ -151,6 +152,9 @@ impl Session {
             }
             let shows_present = match pane {
                 PaneId::Logs => self.has_newest_entries(&buffer, area),
+                PaneId::Graph if rows[0].contains("┊ waiting") => {
+                    last_executed(&self.viewer.user).is_none_or(|id| names(&rows.join(" "), id))
+                }
                 PaneId::Graph => subject(&self.viewer).is_none_or(|id| self.has_node(&rows, id)),
                 PaneId::Trace => self.has_last_line(&rows),
                 _ => self.has_all_messages(&rows),

@@ -63,6 +63,8 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("next-action", "start"),
     ("previous-fork", "branch; step"),
     ("next-fork", "branch; step; start"),
+    ("previous-bookmark", "bookmark; step"),
+    ("next-bookmark", "bookmark; start"),
     ("switch main", ""),
     ("what-if #2 drop", ""),
     ("compare", "branch"),

@@ -8,6 +8,7 @@ use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::model::context::Severity;
 
+use crate::key_lanes::last_executed;
 use crate::picture;
 use crate::stage::{card, card_in};
 use crate::viewer::Viewer;
@@ -155,7 +156,11 @@ fn long_the_overview_keeps_the_subject_until_it_is_executed() {
         assert!(id == before || phase(&viewer, before) == Phase::Executed, "{text}");
         assert!(text.contains(&format!("Instance {id} ")) && !text.contains("not decided yet"));
         let is_waiting = viewer.user.view().replicas.iter().any(|it| it.open.contains(&id));
-        for pane in is_waiting.then_some(PaneId::Logs).into_iter().chain([PaneId::Graph]) {
+        // Beyond its first instances, the graph does not wait for the story.
+        let in_graph =
+            if text.contains("┊ waiting") { last_executed(&viewer.user) } else { Some(id) };
+        for (pane, id) in [(PaneId::Logs, is_waiting.then_some(id)), (PaneId::Graph, in_graph)] {
+            let Some(id) = id else { continue };
             let rows = picture::rows(&buffer, inner(layout.pane(pane).unwrap())).concat();
             let mut words = rows.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '.');
             assert!(words.any(|word| word == id.to_string()), "{id} in {pane:?}\n{text}");
