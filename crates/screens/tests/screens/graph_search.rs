@@ -33,6 +33,12 @@ fn the_graph_and_the_logs_agree_with_the_trace() {
             }
             let logs = TracedLog::all(run.user.cluster.view());
             look_around(&mut run, &logs);
+            // The lanes of the keys have a search of their own. A selection returns to the usual picture.
+            if let Some(id) = run.user.app.context().selection.instance
+                && run.user.text().contains("┊ waiting")
+            {
+                run.user.cx().selection.select(id);
+            }
             if let Some(drawn) = DrawnGraph::of(&run.user) {
                 let graph = TracedGraph::of(&run, &logs);
                 graph.check_order(&drawn, &mut met);

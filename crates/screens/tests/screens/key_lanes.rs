@@ -55,6 +55,25 @@ fn the_execution_order_does_not_wait_for_the_story() {
 }
 
 #[test]
+fn the_graph_does_not_stay_with_the_first_write_of_a_burst() {
+    let mut viewer = Viewer::new(5, SMALL, &["delay 1ms", "burst 30 keys=3"]);
+    viewer.watch(1);
+    assert!(
+        shown(&viewer.user).contains(&last_executed(&viewer.user).unwrap()),
+        "{}",
+        viewer.user.text()
+    );
+    for key in ["customers/eu/alice", "customers/eu/bob"] {
+        viewer.enter(&format!("put {key} 1"));
+        viewer.glance();
+    }
+    assert!(!viewer.user.text().contains("┊ waiting"), "{}", viewer.user.text());
+    viewer.enter("dependencies");
+    viewer.enter("load 1/s");
+    assert_shows(&viewer.user, &["│…rs/eu/alice", "│…mers/eu/bob"]);
+}
+
+#[test]
 fn a_click_shows_the_edges_of_one_instance_and_now_returns() {
     let mut viewer = Viewer::new(5, LARGE, &LOAD);
     viewer.watch(2);

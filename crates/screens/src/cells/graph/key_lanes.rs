@@ -154,7 +154,7 @@ impl KeyLanes {
             let indices: Vec<usize> = nodes.iter().map(|node| node.index).collect();
             let links = linker.link(&indices, newest.executed, rows.has_arcs);
             shown.extend(indices);
-            let name = text::cut(&lane.name(), grid.lane_name);
+            let name = lane.name_within(grid.lane_name);
             lanes.push(Lane { key: lane.key.cloned(), name, rows, nodes, links });
         }
         let executed = order.truncated() + order.executed().len() as u64;

@@ -15,18 +15,16 @@ impl Context {
         let view = self.view();
         let executor = view.replica(self.selection.order_observer());
         let is_small = executor.executed_total() + executor.open.len() as u64 <= SMALL;
-        // The story may dwell on a typed command while those of other clients arrive.
-        let has_others = self.is_elsewhere() && self.selection.instance != view.newest_proposal();
-        let has_clients = view.load.is_some() || self.derived.subject.is_picked || has_others;
         let is_taught = self.showing().is_lesson() || self.showing().is_of_challenge();
         // Another implementation shows no executions, so all its instances would wait.
         let has_order = !view.config.external;
-        has_clients
-            && has_order
-            && self.selection.follow
-            && !self.is_stepping()
-            && !is_small
-            && !is_taught
+        if is_small || is_taught || !has_order || !self.selection.follow || self.is_stepping() {
+            return false;
+        }
+        // The story may dwell on a typed command while the rest of a burst arrives, or those of other clients.
+        view.load.is_some()
+            || self.derived.subject.is_picked
+            || self.selection.instance != view.newest_proposal()
     }
 
     /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load,

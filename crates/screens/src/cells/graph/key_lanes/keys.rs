@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use crate::cells::glyphs;
 use crate::cells::graph::relation::KnownInstance;
 use crate::cells::text;
 use epaxos_protocol::terms::command::{self, Key};
@@ -18,6 +19,17 @@ pub(super) struct KeyMembers<'a> {
 impl KeyMembers<'_> {
     pub(super) fn name(&self) -> String {
         self.key.map_or(OTHERS.to_owned(), |key| command::text(text::short_key(key).as_bytes()))
+    }
+
+    /// Returns the end of a long name. Keys often share their beginning.
+    pub(super) fn name_within(&self, columns: usize) -> String {
+        let name = self.name();
+        if text::width(&name) <= columns {
+            return name;
+        }
+        let ends = name.char_indices().rev().map(|(at, _)| &name[at..]);
+        let end = ends.take_while(|end| text::width(end) < columns).last();
+        end.map(|end| format!("{}{end}", glyphs::CUT)).unwrap_or_default()
     }
 }
 
