@@ -52,6 +52,12 @@ impl DrawnGraph {
     /// Reads the pane in a theme with colours. None if it is not visible.
     pub fn of(user: &User) -> Option<Self> {
         let pane = user.app.layout().pane(PaneId::Graph)?;
+        // A truncated instance has a sentence in place of a picture.
+        if user.rows_in(pane)[0].contains(" truncated, ") {
+            let id = user.app.context().selection.instance.unwrap();
+            assert!(user.view().replicas.iter().any(|replica| replica.truncated.contains(id)));
+            return None;
+        }
         let (buffer, area, theme) = (user.buffer(), inner(pane), user.app.context().theme());
         let is_framed = |x: &u16, y: u16| Some(buffer[(*x, y)].bg) == theme.band().bg;
         let mut nodes = Vec::new();
