@@ -2,6 +2,8 @@
 
 use anyhow::Result;
 use plotters::coord::Shift;
+use plotters::coord::combinators::WithKeyPoints;
+use plotters::coord::types::RangedCoordusize;
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
@@ -25,6 +27,35 @@ const SITE_BARS: [SiteBar; 4] = [
 const MEASURED: RGBColor = RGBColor(0, 114, 178);
 const LABELS: (&str, u32) = ("sans-serif", 16);
 
+/// The places of bars in groups. A bar is two units wide, and each group has one more unit on both sides.
+#[derive(Clone, Copy)]
+struct BarGroups {
+    count: usize,
+    /// The number of bars in each.
+    bars: usize,
+}
+
+impl BarGroups {
+    fn width(self) -> usize {
+        2 * self.bars + 2
+    }
+
+    /// Returns the axis, with a label below the middle of each group.
+    fn axis(self) -> WithKeyPoints<RangedCoordusize> {
+        let centres = (0..self.count).map(|group| group * self.width() + self.width() / 2);
+        (0..self.count * self.width()).with_key_points(centres.collect())
+    }
+
+    /// Returns the group at a place on the axis.
+    fn at(self, x: usize) -> usize {
+        x / self.width()
+    }
+
+    fn left(self, group: usize, bar: usize) -> usize {
+        group * self.width() + 2 * bar + 1
+    }
+}
+
 /// Draws the commit latencies of each site as a group of bars. The title describes the `conflicts`.
 pub(crate) fn sites(report: &WideAreaReport, conflicts: &str) -> Result<String> {
     let name = if report.topology.contains('=') { "custom topology" } else { &report.topology };
@@ -32,23 +63,20 @@ pub(crate) fn sites(report: &WideAreaReport, conflicts: &str) -> Result<String> 
         let heights = |bar: &SiteBar| report.sites.iter().filter_map(bar.2);
         let bars: Vec<_> = SITE_BARS.iter().filter(|bar| heights(bar).next().is_some()).collect();
         let top = bars.iter().flat_map(|bar| heights(bar)).fold(1.0, f64::max);
-        // A bar is two units wide. Each site has one more unit on both sides.
-        let group = 2 * bars.len() + 2;
-        let centres = (0..report.sites.len()).map(|site| site * group + group / 2).collect();
-        let columns = (0..report.sites.len() * group).with_key_points(centres);
-        let mut chart = axes(area).build_cartesian_2d(columns, 0.0..1.35 * top)?;
+        let groups = BarGroups { count: report.sites.len(), bars: bars.len() };
+        let mut chart = axes(area).build_cartesian_2d(groups.axis(), 0.0..1.35 * top)?;
         chart
             .configure_mesh()
             .disable_x_mesh()
             .max_light_lines(0)
             .label_style(LABELS)
-            .x_label_formatter(&|x| report.sites[x / group].site.clone())
+            .x_label_formatter(&|x| report.sites[groups.at(*x)].site.clone())
             .y_label_formatter(&|y| format!("{y:.0}"))
             .y_desc("ms")
             .draw()?;
         for (place, (name, colour, height)) in bars.into_iter().enumerate() {
             let rectangles = report.sites.iter().enumerate().filter_map(|(index, site)| {
-                let left = index * group + 2 * place + 1;
+                let left = groups.left(index, place);
                 Some(Rectangle::new([(left, 0.0), (left + 2, height(site)?)], colour.filled()))
             });
             let sample = |(x, y)| Rectangle::new([(x, y - 6), (x + 18, y + 6)], colour.filled());
@@ -79,12 +107,12 @@ pub(crate) fn load(title: &str, sample: &Sample) -> Result<String> {
 type Figure = (&'static str, fn(&Figures) -> Option<f64>);
 
 const FIGURES: [Figure; 6] = [
-    ("commands per second", |it| Some(it.commands_per_second)),
-    ("fast path, %", |it| it.fast_path_percent),
-    ("messages per command", |it| it.messages_per_command),
-    ("commit p50, ms", |it| it.commit_p50_ms),
-    ("answer p50, ms", |it| it.latency_p50_ms),
-    ("answer p99, ms", |it| it.latency_p99_ms),
+    ("commands per second", |figures| Some(figures.commands_per_second)),
+    ("fast path, %", |figures| figures.fast_path_percent),
+    ("messages per command", |figures| figures.messages_per_command),
+    ("commit p50, ms", |figures| figures.commit_p50_ms),
+    ("answer p50, ms", |figures| figures.latency_p50_ms),
+    ("answer p99, ms", |figures| figures.latency_p99_ms),
 ];
 
 /// Draws a chart for each figure. The last option with a list makes the groups, and the others make their bars.
@@ -105,15 +133,17 @@ pub(crate) fn settings(title: &str, grid: &Grid, rows: &[Row]) -> Result<String>
         let (legend, charts) = area.split_vertically(8 + 22 * legend_rows);
         let cells =
             legend.margin(8, 0, 84, 0).split_evenly((legend_rows.try_into()?, LEGEND_COLUMNS));
-        for (index, (name, cell)) in
-            bars.iter().zip(cells).enumerate().filter(|_| !of_bars.is_empty())
-        {
-            cell.draw(&Rectangle::new([(0, 2), (18, 14)], bar_colour(index).filled()))?;
-            cell.draw(&Text::new(name.as_str(), (24, 2), LABELS))?;
+        // A single bar in each group has no name.
+        if !of_bars.is_empty() {
+            for (index, (name, cell)) in bars.iter().zip(cells).enumerate() {
+                cell.draw(&Rectangle::new([(0, 2), (18, 14)], bar_colour(index).filled()))?;
+                cell.draw(&Text::new(name.as_str(), (24, 2), LABELS))?;
+            }
         }
         for (area, (name, value)) in charts.split_evenly((2, 3)).iter().zip(FIGURES) {
-            let heights =
-                placed.iter().filter_map(|(group, bar, it)| Some((*group, *bar, value(it)?)));
+            let heights = placed
+                .iter()
+                .filter_map(|(group, bar, figures)| Some((*group, *bar, value(figures)?)));
             grouped_bars(area, [across, name], &groups, bars.len(), &heights.collect::<Vec<_>>())?;
         }
         Ok(())
@@ -137,26 +167,23 @@ fn grouped_bars(
     heights: &[(usize, usize, f64)],
 ) -> Result<()> {
     let top = heights.iter().map(|(.., height)| *height).fold(0.01, f64::max);
-    // A bar is two units wide. Each group has one more unit on both sides.
-    let group = 2 * bars + 2;
-    let centres = (0..groups.len()).map(|index| index * group + group / 2).collect();
-    let columns = (0..groups.len() * group).with_key_points(centres);
+    let layout = BarGroups { count: groups.len(), bars };
     let mut chart =
-        axes(area).y_label_area_size(84).build_cartesian_2d(columns, 0.0..1.15 * top)?;
+        axes(area).y_label_area_size(84).build_cartesian_2d(layout.axis(), 0.0..1.15 * top)?;
     chart
         .configure_mesh()
         .disable_x_mesh()
         .max_light_lines(0)
         .y_labels(6)
         .label_style(LABELS)
-        .x_label_formatter(&|x| groups[x / group].clone())
+        .x_label_formatter(&|x| groups[layout.at(*x)].clone())
         .y_label_formatter(&|y| short_number(*y))
         .x_desc(across)
         .y_desc(up)
         .draw()?;
     let above = TextStyle::from(("sans-serif", 14)).pos(Pos::new(HPos::Center, VPos::Bottom));
     for (index, bar, height) in heights {
-        let left = index * group + 2 * bar + 1;
+        let left = layout.left(*index, *bar);
         let colour = bar_colour(*bar).filled();
         chart.draw_series([Rectangle::new([(left, 0.0), (left + 2, *height)], colour)])?;
         // More numbers would run into each other.

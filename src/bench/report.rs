@@ -63,6 +63,15 @@ impl BenchmarkReport<'_> {
         figures.filter(|figures| !figures.is_empty()).map(median)
     }
 
+    fn throughput(&self, part: Part) -> Option<f64> {
+        self.figure(part, |measured| Some(measured.sample.throughput()))
+    }
+
+    /// Returns a percentile of the time to the answer, in seconds.
+    fn latency(&self, part: Part, percent: f64) -> Option<f64> {
+        self.figure(part, |measured| Some(seconds(measured.sample.percentile(percent))))
+    }
+
     /// Returns the median over the rounds of the ratio between two throughputs.
     fn throughput_ratio(&self, of: Part, to: Part) -> Option<f64> {
         let ratio = |round| {
@@ -99,12 +108,12 @@ impl BenchmarkReport<'_> {
             ("cluster", CLUSTER),
             ("with monitor", WATCHED),
         ] {
-            let Some(throughput) = self.figure(part, |it| Some(it.sample.throughput())) else {
+            let Some(throughput) = self.throughput(part) else {
                 continue;
             };
             let _ = write!(out, "{name:<16}{:>13}", format!("{}/s", grouped(throughput)));
             for (percent, _) in PERCENTILES {
-                let latency = self.figure(part, |it| Some(seconds(it.sample.percentile(percent))));
+                let latency = self.latency(part, percent);
                 let _ = write!(out, "{:>10}", time(latency));
             }
             let _ = writeln!(out, "{:>12}", time(self.figure(part, cpu_per_command)));
@@ -188,20 +197,17 @@ impl BenchmarkReport<'_> {
         // Without an answer, a latency of 0 would look like the best result.
         let has_answers = self.rounds.iter().all(|round| round.cluster.sample.answered() > 0);
         let scaled = |figure: Option<f64>, unit: f64| {
-            figure.filter(|_| has_answers).map(|it| rounded(it * unit))
+            if has_answers { figure.map(|figure| rounded(figure * unit)) } else { None }
         };
-        let latency =
-            |percent| self.figure(CLUSTER, |it| Some(seconds(it.sample.percentile(percent))));
         let commit = self.statistic(|stats| micros(COMMIT(stats).value_at_percentile(50.0)));
-        let throughput = self.figure(CLUSTER, |it| Some(it.sample.throughput()));
         // The histograms have three significant digits.
         let millis = |seconds: Option<f64>| {
-            scaled(seconds, 1000.0).and_then(|it| format!("{it:.2e}").parse().ok())
+            scaled(seconds, 1000.0).and_then(|millis| format!("{millis:.2e}").parse().ok())
         };
         Figures {
-            commands_per_second: throughput.map_or(0.0, rounded),
-            latency_p50_ms: millis(latency(50.0)),
-            latency_p99_ms: millis(latency(99.0)),
+            commands_per_second: self.throughput(CLUSTER).map_or(0.0, rounded),
+            latency_p50_ms: millis(self.latency(CLUSTER, 50.0)),
+            latency_p99_ms: millis(self.latency(CLUSTER, 99.0)),
             commit_p50_ms: millis(commit),
             fast_path_percent: scaled(self.statistic(|stats| path_share(stats, Path::Fast)), 100.0),
             messages_per_command: scaled(self.statistic(messages), 1.0),
@@ -212,10 +218,8 @@ impl BenchmarkReport<'_> {
     /// Returns the report as JSON. Times are in microseconds.
     pub(crate) fn to_json(&self) -> Value {
         let part = |part: Part| {
-            self.figure(part, |it| Some(it.sample.throughput())).map(|throughput| {
-                let latency = |percent| {
-                    self.figure(part, |it| Some(seconds(it.sample.percentile(percent)) * 1e6))
-                };
+            self.throughput(part).map(|throughput| {
+                let latency = |percent| self.latency(part, percent).map(|seconds| seconds * 1e6);
                 let latencies =
                     PERCENTILES.map(|(percent, name)| (name.to_owned(), json!(latency(percent))));
                 json!({

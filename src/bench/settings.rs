@@ -33,13 +33,13 @@ pub(crate) struct Row {
 pub(crate) type Parameter = (&'static str, fn(&Setting) -> Option<String>);
 
 const PARAMETERS: [Parameter; 7] = [
-    ("replicas", |it| Some(it.replicas.to_string())),
-    ("delay", |it| Some(time_word(Duration::from_secs_f64(it.delay_ms? / 1000.0)))),
-    ("thrifty", |it| it.thrifty.map(switch)),
-    ("batching", |it| it.batching.map(switch)),
-    ("in flight", |it| Some(it.in_flight?.to_string())),
-    ("rate", |it| Some(format!("{}/s", it.rate?))),
-    ("conflict", |it| Some(format!("{} %", it.conflict_percent))),
+    ("replicas", |setting| Some(setting.replicas.to_string())),
+    ("delay", |setting| Some(time_word(Duration::from_secs_f64(setting.delay_ms? / 1000.0)))),
+    ("thrifty", |setting| setting.thrifty.map(switch)),
+    ("batching", |setting| setting.batching.map(switch)),
+    ("in flight", |setting| Some(setting.in_flight?.to_string())),
+    ("rate", |setting| Some(format!("{}/s", setting.rate?))),
+    ("conflict", |setting| Some(format!("{} %", setting.conflict_percent))),
 ];
 
 fn switch(is_on: bool) -> String {
@@ -56,8 +56,9 @@ pub(crate) struct Grid {
 
 impl Grid {
     pub(crate) fn of(settings: &[Setting]) -> Self {
-        let differs =
-            |(_, value): &Parameter| settings.windows(2).any(|it| value(&it[0]) != value(&it[1]));
+        let differs = |(_, value): &Parameter| {
+            settings.windows(2).any(|pair| value(&pair[0]) != value(&pair[1]))
+        };
         let (varied, fixed): (Vec<_>, Vec<_>) = PARAMETERS.into_iter().partition(differs);
         let fixed = settings.first().map(|first| describe(&fixed, first)).unwrap_or_default();
         Self { varied, fixed }
@@ -69,21 +70,21 @@ impl Grid {
     }
 
     pub(crate) fn row(&self, Row { setting, figures }: &Row) -> String {
-        let millis = |figure: Option<f64>| time(figure.map(|it| it / 1000.0));
+        let millis = |figure: Option<f64>| time(figure.map(|millis| millis / 1000.0));
         let or_dash = |words: Option<String>| words.unwrap_or_else(|| time(None));
         let cells = [
             grouped(figures.commands_per_second),
             millis(figures.latency_p50_ms),
             millis(figures.latency_p99_ms),
             millis(figures.commit_p50_ms),
-            or_dash(figures.fast_path_percent.map(|it| format!("{it:.1} %"))),
-            or_dash(figures.messages_per_command.map(|it| format!("{it:.2}"))),
+            or_dash(figures.fast_path_percent.map(|percent| format!("{percent:.1} %"))),
+            or_dash(figures.messages_per_command.map(|count| format!("{count:.2}"))),
         ];
         self.line(|(_, value)| or_dash(value(setting)), &cells)
     }
 
     fn line(&self, parameter: impl Fn(&Parameter) -> String, figures: &[String; 6]) -> String {
-        let parameters = self.varied.iter().map(|it| format!("{:>9}", parameter(it)));
+        let parameters = self.varied.iter().map(|option| format!("{:>9}", parameter(option)));
         let figures =
             figures.iter().zip([11, 7, 7, 10, 9, 8]).map(|(cell, width)| format!("{cell:>width$}"));
         parameters.chain(figures).collect::<Vec<_>>().join(" ") + "\n"

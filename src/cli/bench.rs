@@ -90,7 +90,8 @@ fn report_rows(
 ) -> anyhow::Result<()> {
     let grid = Grid::of(&cases.iter().map(Case::setting).collect::<Vec<_>>());
     let how = if arguments.virtual_time { "In virtual time" } else { "On gRPC" };
-    let sites = arguments.behaviour.topology.as_ref().map(|it| format!(" at {}", it.display()));
+    let sites =
+        arguments.behaviour.topology.as_ref().map(|topology| format!(" at {}", topology.display()));
     let title = format!("{how}{}: {}", sites.unwrap_or_default(), grid.fixed);
     // A closed pipe must not cost the files. The end reports it.
     let show = |text: String| if arguments.json { Ok(()) } else { print(&text) };

@@ -59,8 +59,8 @@ pub(crate) fn list(screen: &ScreenArguments) -> anyhow::Result<()> {
 
 /// Opens a run by its name, its number or its file.
 pub(crate) fn open(run: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
-    let saved =
-        folder(screen)?.and_then(|it| all_runs(&it).find(|(word, _)| Path::new(word) == run));
+    let saved = folder(screen)?
+        .and_then(|folder| all_runs(&folder).find(|(word, _)| Path::new(word) == run));
     match saved {
         Some((_, file)) => replay::open(&file, run, screen),
         None if run.exists() => replay::open(run, run, screen),

@@ -30,7 +30,7 @@ fn each_setting_has_a_row_with_the_costs_of_the_protocol() {
     assert_eq!(rows.len(), expected.len());
     for (row, (setting, figures)) in rows.iter().zip(expected) {
         assert_eq!(
-            ["replicas", "thrifty", "conflict_percent"].map(|it| &*row[it]).join(" "),
+            ["replicas", "thrifty", "conflict_percent"].map(|name| &*row[name]).join(" "),
             setting
         );
         for (name, figure) in

@@ -131,7 +131,8 @@ fn of_new_replicas() -> Vec<Id> {
 }
 
 fn parse_delay(text: &str) -> Result<Duration, String> {
-    let delay = humantime::parse_duration(text).ok().filter(|it| *it <= Duration::from_secs(10));
+    let delay =
+        humantime::parse_duration(text).ok().filter(|delay| *delay <= Duration::from_secs(10));
     delay.ok_or_else(|| "expected a time of at most 10s, such as 50ms".to_owned())
 }
 
@@ -171,6 +172,6 @@ Examples:
   epaxos-tui bench --topology sosp-5 --virtual --conflict 2 --plot sites.svg
   epaxos-tui bench --config config.json --json
 
-With lists, it measures each combination, and prints a row for it.
+With lists, delay measures each combination, and prints a row for delay.
 Ctrl-C prints the results so far.
 Exit status: 0 for success, 1 for a failure, 2 for a wrong command line, 130 after Ctrl-C.";

@@ -58,13 +58,13 @@ impl Case {
 /// Returns all measurements. An impossible one is refused before the first has begun.
 pub(super) fn all(arguments: &BenchArguments) -> anyhow::Result<Vec<Case>> {
     let mut choices = vec![Choice::default()];
-    vary(&mut choices, &arguments.replicas, |it, value| it.replicas = Some(value))?;
-    vary(&mut choices, &arguments.delay, |it, value| it.delay = Some(value))?;
-    vary(&mut choices, &arguments.thrifty, |it, value| it.thrifty = Some(value))?;
-    vary(&mut choices, &arguments.batching, |it, value| it.batching = Some(value))?;
-    vary(&mut choices, &arguments.in_flight, |it, value| it.in_flight = Some(value))?;
-    vary(&mut choices, &arguments.rate, |it, value| it.rate = Some(value))?;
-    vary(&mut choices, &arguments.conflict, |it, value| it.conflict = value)?;
+    vary(&mut choices, &arguments.replicas, |choice, value| choice.replicas = Some(value))?;
+    vary(&mut choices, &arguments.delay, |choice, value| choice.delay = Some(value))?;
+    vary(&mut choices, &arguments.thrifty, |choice, value| choice.thrifty = Some(value))?;
+    vary(&mut choices, &arguments.batching, |choice, value| choice.batching = Some(value))?;
+    vary(&mut choices, &arguments.in_flight, |choice, value| choice.in_flight = Some(value))?;
+    vary(&mut choices, &arguments.rate, |choice, value| choice.rate = Some(value))?;
+    vary(&mut choices, &arguments.conflict, |choice, value| choice.conflict = value)?;
     check(arguments, choices.len())?;
     choices.into_iter().map(|choice| case(arguments, choice)).collect()
 }
@@ -140,8 +140,8 @@ fn case(arguments: &BenchArguments, choice: Choice) -> anyhow::Result<Case> {
         delay: choice.delay,
         // A fixed timeout would fire before the reply to a slow message.
         adaptive_timeouts: usual.adaptive_timeouts || choice.delay.is_some(),
-        thrifty: choice.thrifty.map_or(usual.thrifty, |it| it == Switch::On),
-        batch: choice.batching.map_or(usual.batch, |it| it == Switch::On)
+        thrifty: choice.thrifty.map_or(usual.thrifty, |switch| switch == Switch::On),
+        batch: choice.batching.map_or(usual.batch, |switch| switch == Switch::On)
             && !arguments.virtual_time,
         ..usual
     };

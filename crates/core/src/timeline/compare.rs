@@ -3,7 +3,6 @@
 //! requests, and statistics.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use crate::timeline::equivalence::are_equivalent;
 use epaxos_analysis::explain::sentence;
@@ -136,21 +135,25 @@ fn figures(runs: [&View; 2]) -> Vec<ComparisonRow> {
     };
     let answers = |series: &Series| series.total().reached(Stage::Answer);
     let latency = |label, percent, stage| {
-        of(label, &|it| it.total().percentile(percent, stage).map(short_time))
+        of(label, &|series| series.total().percentile(percent, stage).map(short_time))
     };
     vec![
-        of("answers", &|it| Some(answers(it).to_string())),
-        of("answers/s", &|it| {
-            // A shorter time would turn a few typed commands into thousands per second.
-            let span = it.present().saturating_sub(it.first_commit()?).max(Duration::from_secs(1));
-            Some(ratio(answers(it) * 1_000, span.as_millis().try_into().ok()?))
+        of("answers", &|series| Some(answers(series).to_string())),
+        of("answers/s", &|series| {
+            // Without a commit, there is no rate.
+            series.first_commit()?;
+            Some(ratio(answers(series) * 1_000, series.span_since(0).as_millis().try_into().ok()?))
         }),
-        of("waiting or failed", &|it| Some((it.waiting()? + it.total().failures).to_string())),
+        of("waiting or failed", &|series| {
+            Some((series.waiting()? + series.total().failures).to_string())
+        }),
         latency("answer p50", 50, Stage::Answer),
         latency("answer p99", 99, Stage::Answer),
         latency("commit p50", 50, Stage::Commit(None)),
-        of("fast path share", &|it| Some(format!("{}%", it.total().fast_percent()?))),
-        of("messages per command", &|it| Some(ratio(it.total().messages, it.total().committed()))),
+        of("fast path share", &|series| Some(format!("{}%", series.total().fast_percent()?))),
+        of("messages per command", &|series| {
+            Some(ratio(series.total().messages, series.total().committed()))
+        }),
     ]
 }
 

@@ -53,13 +53,12 @@ impl SavedRun {
 
     /// Whether a file begins like a saved run: as a JSON array of objects.
     pub fn is_one(bytes: &[u8]) -> bool {
-        without_bom(bytes).iter().filter(|byte| !byte.is_ascii_whitespace()).take(2).eq(b"[{")
+        bytes.iter().filter(|byte| !byte.is_ascii_whitespace()).take(2).eq(b"[{")
     }
 
     /// Reads a file, and [rebuilds](Self::restore) its tree.
     pub fn read(bytes: &[u8]) -> Result<(RunTree, Bookmarks), String> {
-        let run: Self =
-            serde_json::from_slice(without_bom(bytes)).map_err(|error| error.to_string())?;
+        let run: Self = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
         run.restore()
     }
 
@@ -103,11 +102,6 @@ impl SavedRun {
         }
         Ok((tree.ok_or("the file has no run")?, all))
     }
-}
-
-/// An editor may add the mark.
-fn without_bom(bytes: &[u8]) -> &[u8] {
-    bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes)
 }
 
 /// Returns the run of a recording, or `None` if it is damaged. Fails if a step has another effect than it had.

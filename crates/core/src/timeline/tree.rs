@@ -312,7 +312,7 @@ impl RunTree {
             .branches
             .values()
             .filter_map(|it| it.fork)
-            .filter(|it| self.passes(id, *it))
+            .filter(|fork| self.passes(id, *fork))
             .map(|it| it.1)
             .collect();
         forks.sort_unstable();

@@ -107,6 +107,13 @@ impl Series {
         present.min(self.clock.elapsed().max(changed).as_secs().saturating_add(IDLE_MAX))
     }
 
+    /// Returns the time over which a rate from a second on counts. It does not reach back beyond the first commit.
+    pub fn span_since(&self, second: u64) -> Duration {
+        let start = Duration::from_secs(second).max(self.first_commit.unwrap_or_default());
+        // A shorter time would turn a few typed commands into thousands per second.
+        self.present().saturating_sub(start).max(Duration::from_secs(1))
+    }
+
     /// Returns when the first command was committed.
     pub fn first_commit(&self) -> Option<Duration> {
         self.first_commit
@@ -120,7 +127,7 @@ impl Series {
     /// Whether a second is the unfinished one after a busy one. In a chart, its counts would look like a collapse.
     pub fn is_filling(&self, second: u64) -> bool {
         let before = second.checked_sub(1).and_then(|before| self.tally(before));
-        second == self.present().as_secs() && before.is_some_and(|it| it.committed() >= BUSY)
+        second == self.present().as_secs() && before.is_some_and(|tally| tally.committed() >= BUSY)
     }
 
     /// Returns the sum of the tallies from a second on.

@@ -129,10 +129,14 @@ fn is_run_file(place: &str) -> bool {
     Path::new(place).extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
 }
 
+/// Whether a word ends like the name of a file. `week-3.1` does not.
+pub(super) fn has_extension(word: &str) -> bool {
+    word.rsplit_once('.').is_some_and(|(_, ending)| ending.starts_with(char::is_alphabetic))
+}
+
 /// The name becomes that of a file, and an argument of `resume`.
 fn check_run_name(name: &str) -> Result<(), String> {
-    let extension = Path::new(name).extension().and_then(|extension| extension.to_str());
-    if name.contains('/') || extension.is_some_and(|it| it.starts_with(char::is_alphabetic)) {
+    if name.contains('/') || has_extension(name) {
         return Err(format!(
             "\"{name}\" should end in .json for the run, or in .txt or .svg for the screen"
         ));
@@ -171,6 +175,9 @@ pub struct ExportedFile {
 impl ExportedFile {
     /// Completes a sentence about the file with the remark.
     pub fn with_remark(&self, sentence: String) -> String {
-        self.remark.iter().fold(sentence, |sentence, remark| format!("{sentence}; {remark}"))
+        match &self.remark {
+            Some(remark) => format!("{sentence}; {remark}"),
+            None => sentence,
+        }
     }
 }

@@ -8,7 +8,7 @@ use crate::command::action::PastAction;
 use crate::command::action::ScreenAction;
 use crate::command::action::StepRange;
 use crate::command::arguments::{ArgumentError, Arguments};
-use crate::command::exporting::{Export, ExportFormat};
+use crate::command::exporting::{Export, ExportFormat, has_extension};
 use crate::command::ids::{PaneId, Screen};
 use crate::command::row::Row;
 use crate::command::saving::Save;
@@ -154,8 +154,6 @@ pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {
 
 /// Whether a word is like `#3..#40` or `intro..crash`, and not a file like `../slide.svg` or `a..b.svg`.
 fn is_range(word: &str) -> bool {
-    let has_extension =
-        |to: &str| to.rsplit_once('.').is_some_and(|it| it.1.starts_with(char::is_alphabetic));
     word.split_once("..").is_some_and(|(_, to)| !word.contains('/') && !has_extension(to))
 }
 

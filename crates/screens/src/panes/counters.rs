@@ -129,8 +129,9 @@ fn history(cx: &Context, kind: MessageKind, columns: usize) -> Span<'static> {
     let series = &cx.view().series;
     let now = series.present().as_secs();
     let ages = (0..SECONDS.min(columns.saturating_sub(1) as u64)).rev();
-    let tallies =
-        ages.map(|age| series.tally(now.checked_sub(age).filter(|it| !series.is_filling(*it))?));
+    let tallies = ages.map(|age| {
+        series.tally(now.checked_sub(age).filter(|second| !series.is_filling(*second))?)
+    });
     let counts =
         tallies.clone().flatten().flat_map(|tally| MessageKind::ALL.map(|kind| tally.sent(kind)));
     let most = counts.fold(1, u64::max);

@@ -120,7 +120,7 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         if let Some(story) = story {
             return story;
         }
-        let is_truncated = cx.view().replicas.iter().any(|it| it.truncated.contains(id));
+        let is_truncated = cx.view().replicas.iter().any(|replica| replica.truncated.contains(id));
         if is_truncated || cx.view().epoch().is_some() && is_known(cx.view(), id) {
             let answer = explain(cx.view(), &Question::suggested(cx.view(), id, None)).paragraph();
             return text::wrap(&answer, width).into_iter().map(Line::raw).collect();
@@ -262,7 +262,7 @@ impl ReplicaTable {
             let is_truncated = cx.selection.instance.is_some_and(|id| truncated.contains(id));
             let why = match cx.view().member_state(replica) {
                 Some(state) if !own.is_member() => state.to_string(),
-                _ if epoch.is_some_and(|it| it != own.number()) => {
+                _ if epoch.is_some_and(|epoch| epoch != own.number()) => {
                     format!("in epoch {}", own.number())
                 }
                 _ if is_truncated => "truncated".to_owned(),

@@ -155,7 +155,7 @@ impl SpaceTimePane {
         DiagramPart {
             filter: self.filter.query().clone(),
             hidden: cx.view().ids().filter(|id| !lanes.contains(id)).collect(),
-            selected: self.rows.row().map(|row| row.entry).filter(|_| !self.rows.follow),
+            selected: if self.rows.follow { None } else { self.rows.row().map(|row| row.entry) },
             ..DiagramPart::default()
         }
     }

@@ -77,8 +77,8 @@ impl Hold {
         let view = cx.view();
         let is_truncated = |id: &InstanceId| {
             // The start of an epoch counts as truncated too, and has words of its own.
-            let lacks = |it: &ReplicaView| {
-                it.truncated.contains(*id) && !it.membership.base().contains(*id)
+            let lacks = |replica: &ReplicaView| {
+                replica.truncated.contains(*id) && !replica.membership.base().contains(*id)
             };
             view.replicas.iter().any(lacks)
         };

@@ -32,7 +32,8 @@ impl Columns {
             if !has_message {
                 floor = floor.max(columns.count - 1);
             }
-            let sent = entry.cause.filter(|_| has_message).and_then(|cause| columns.get(cause));
+            let sent =
+                if has_message { entry.cause.and_then(|cause| columns.get(cause)) } else { None };
             let before = last_of_lane.get(&entry.lane()).copied().max(sent);
             let column = before.map_or(floor, |before| floor.max(before + 1));
             floor = if has_message { floor } else { column };

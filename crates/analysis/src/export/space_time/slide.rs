@@ -101,7 +101,9 @@ impl Slide<'_> {
         // The view may be of a later moment, so a step in the diagram is better evidence.
         let is_active =
             |entry: &&Arc<Entry>| entry.step.replica == id && !entry.step.effects.is_empty();
-        let was_up = changes.first().map_or(is_up_now || entries.iter().any(is_active), |it| !it.1);
+        let was_up = changes
+            .first()
+            .map_or(is_up_now || entries.iter().any(is_active), |(_, comes_up)| !comes_up);
         let mut start = (self.left, was_up);
         for (x, is_up) in changes.into_iter().chain([(self.size.0 - MARGIN, true)]) {
             let stroke = if start.1 { Stroke::solid(LANE, 2.0) } else { Stroke::dashed(RED, 1.5) };
@@ -268,7 +270,7 @@ fn cause(entry: &Entry) -> Option<(String, &'static str)> {
 /// Returns the words for a step that decides an instance, or that changes the members.
 fn decision(entry: &Entry) -> Option<(String, &'static str)> {
     if let Some(change) =
-        entry.changes().filter(|it| !matches!(it, ChangeEvent::Established(_))).last()
+        entry.changes().filter(|change| !matches!(change, ChangeEvent::Established(_))).last()
     {
         return Some((text::one_line(&change.to_string(), WORDS_MAX), INDIGO));
     }

@@ -142,7 +142,7 @@ impl KeyLanes {
             has_commands: rows.iter().any(|rows| rows.has_commands),
             queue: queue.len(),
         });
-        let queue_head = queue.first().filter(|_| grid.has_long_queue);
+        let queue_head = if grid.has_long_queue { queue.first() } else { None };
         let queue_head = queue_head.map(|index| newest.instances[*index].id);
 
         let graph = Successors::among(order.view, &newest.instances);

@@ -62,7 +62,8 @@ pub(crate) fn labels(
 /// Returns the first command of a payload that names a key, or else its first one, and counts the others.
 pub(crate) fn command_on(payload: &Payload, key: Option<&Key>) -> String {
     let commands = payload.commands();
-    let has_key = |it: &&Command| it.operation.accesses().any(|(own, _)| Some(own) == key);
+    let has_key =
+        |command: &&Command| command.operation.accesses().any(|(own, _)| Some(own) == key);
     let Some(command) = commands.iter().find(has_key).or(commands.first()) else {
         return payload.to_string();
     };

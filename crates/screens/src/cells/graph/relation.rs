@@ -94,7 +94,8 @@ impl Successors {
 
     /// Returns the set of nodes that a path leads to, with the node itself.
     pub(crate) fn reach(&self, from: usize) -> NodeSet {
-        let (mut reached, mut visited) = (1 << from, 0);
+        let mut reached = 1 << from;
+        let mut visited = 0;
         while let Some(next) = members(reached & !visited).next() {
             visited |= 1 << next;
             reached |= self.0[next];

@@ -132,7 +132,9 @@ fn make_diagram(
     }
     cx.timeline.run_tree.check_reproducible()?;
     let mut run = cx.timeline.run_tree.extract(branch);
-    Ok(Box::new(move || draw(run.at(BranchId::MAIN, end).map_err(|it| it.to_string())?.view())))
+    Ok(Box::new(move || {
+        draw(run.at(BranchId::MAIN, end).map_err(|error| error.to_string())?.view())
+    }))
 }
 
 /// Returns a web page with a branch beside its parent.

@@ -68,7 +68,7 @@ impl Timeline {
     fn place_among_chapters(&self) -> Position {
         let mut here = self.position();
         while !self.bookmarks.values().any(|(branch, _)| *branch == here.0)
-            && let Some((parent, shared)) = self.run_tree.get(here.0).and_then(|it| it.fork)
+            && let Some((parent, shared)) = self.run_tree.get(here.0).and_then(|branch| branch.fork)
         {
             here = (parent, shared.min(here.1));
         }

@@ -171,12 +171,10 @@ fn period(name: &str, theme: Theme) -> Span<'static> {
     Span::styled(format!("{name}: "), theme.dim())
 }
 
-/// Returns the time and the tally of the last seconds, including the present one. The time does not reach
-/// back beyond the first commit.
+/// Returns the time and the tally of the last seconds, including the present one.
 fn last(series: &Series, seconds: u64) -> (Duration, Tally) {
     let first = series.present().as_secs().saturating_sub(seconds - 1);
-    let start = Duration::from_secs(first).max(series.first_commit().unwrap_or_default());
-    (series.present().saturating_sub(start).max(Duration::from_secs(1)), series.tally_since(first))
+    (series.span_since(first), series.tally_since(first))
 }
 
 /// Returns the figures for a monitor without a screen.

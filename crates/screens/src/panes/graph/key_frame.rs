@@ -26,8 +26,9 @@ pub(super) fn render(
     }
     let divider = usize::try_from(lanes.divider).unwrap_or(0);
     // A narrow frame names only the right side.
-    let left =
-        [" executed ", ""].into_iter().find(|it| text::width(title) + 2 + it.len() <= divider);
+    let left = [" executed ", ""]
+        .into_iter()
+        .find(|words| text::width(title) + 2 + words.len() <= divider);
     if let Some(left) = left {
         let sides = Line::styled(format!("{left}┊ waiting "), cx.theme().dim());
         put(frame, Rect { y: place.area.y, ..area }, divider - left.len(), &sides);
@@ -57,8 +58,8 @@ fn render_footer(frame: &mut Frame, row: Rect, spare: usize, lanes: &KeyLanes, c
         forms.map(form).into_iter().find(fits).unwrap_or_else(|| form(["", "hidden", ""]));
     let room = columns.saturating_sub(left.width() + right.width());
     let legends = LEGENDS.map(|legend| Span::styled(legend, theme.dim()));
-    let legends = legends.into_iter().filter(|it| it.width() + spare <= room);
-    let middle = blocker(lanes, cx).into_iter().chain(legends).find(|it| it.width() <= room);
+    let legends = legends.into_iter().filter(|legend| legend.width() + spare <= room);
+    let middle = blocker(lanes, cx).into_iter().chain(legends).find(|words| words.width() <= room);
     put(frame, row, 0, &left);
     put(frame, row, left.width(), &middle.map(Line::from).unwrap_or_default());
     put(frame, row, columns.saturating_sub(right.width()), &right);

@@ -78,7 +78,8 @@ fn ranked<'a>(
     // Keys of equal traffic would change places in every frame, if a small lead were enough.
     for at in 1..lanes.len() {
         let count = lanes[at].members.len();
-        let passed = lanes[..at].iter().rev().take_while(|it| count > LEAD * it.members.len());
+        let passed =
+            lanes[..at].iter().rev().take_while(|above| count > LEAD * above.members.len());
         let to = at - passed.count();
         lanes[to..=at].rotate_right(1);
     }

@@ -141,7 +141,8 @@ impl<'a> Linker<'a> {
             let mut pairs = sources.iter().flat_map(|from| targets.iter().map(|to| (*from, *to)));
             pairs.find(|(from, to)| self.graph.has(*from, *to))
         };
-        let edges = units(from).flat_map(|sources| units(to).map(move |it| edge(sources, it)));
+        let edges =
+            units(from).flat_map(|sources| units(to).map(move |targets| edge(sources, targets)));
         edges.collect::<Option<_>>().unwrap_or_default()
     }
 

@@ -60,7 +60,8 @@ fn lines(painter: &mut GraphPainter, lane: &Lane) {
     let theme = painter.theme;
     let y = lane.rows.y;
     // The first and the last column of each node, with its brackets.
-    let mut ends: Vec<_> = lane.nodes.iter().map(|it| [it.area.x, it.area.end() - 1]).collect();
+    let mut ends: Vec<_> =
+        lane.nodes.iter().map(|node| [node.area.x, node.area.end() - 1]).collect();
     for group in &lane.links.groups {
         let Some([open, close]) = brackets(lane, group) else { continue };
         let style = if group.is_cycle { theme.strong() } else { theme.dim() };
@@ -70,7 +71,10 @@ fn lines(painter: &mut GraphPainter, lane: &Lane) {
         ends[last][1] += 1;
         painter.text(point(ends[first][0], y), open, style);
         painter.text(point(ends[last][1], y), close, style);
-        for x in (ends[first][0]..=ends[last][1]).filter(|_| group.is_cycle) {
+        if !group.is_cycle {
+            continue;
+        }
+        for x in ends[first][0]..=ends[last][1] {
             if let Some(cell) = painter.cell(point(x, y)) {
                 cell.set_style(theme.band());
             }

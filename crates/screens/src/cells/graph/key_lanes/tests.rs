@@ -43,7 +43,8 @@ struct Reading {
 fn labels(row: &[char]) -> Vec<Label> {
     let starts = (0..row.len()).filter(|at| row[*at] == 'R');
     let label = |start: usize| {
-        let rest = row[start + 1..].iter().take_while(|it| it.is_ascii_digit() || **it == '.');
+        let rest =
+            row[start + 1..].iter().take_while(|sign| sign.is_ascii_digit() || **sign == '.');
         let end = start + 1 + rest.count();
         Label { id: row[start..end].iter().collect::<String>().parse().unwrap(), start, end }
     };
@@ -91,7 +92,8 @@ impl Reading {
         };
         for pair in groups.windows(2).filter(|pair| pair[1].2) {
             for sources in units(&pair[1]) {
-                self.arrows.extend(units(&pair[0]).into_iter().map(|it| (sources.clone(), it)));
+                self.arrows
+                    .extend(units(&pair[0]).into_iter().map(|targets| (sources.clone(), targets)));
             }
         }
         for (bracket, members, _) in groups {
@@ -106,7 +108,8 @@ impl Reading {
     fn read_arcs(&mut self, row: &[char], below: &[Label]) {
         let ends: Vec<usize> = (0..row.len()).filter(|at| "╭╮▼".contains(row[*at])).collect();
         for arc in ends.chunks(2) {
-            let touched = |x: usize| below.iter().find(|it| (it.start..it.end).contains(&x));
+            let touched =
+                |x: usize| below.iter().find(|label| (label.start..label.end).contains(&x));
             let mut ends = [arc[0], arc[1]].map(|x| vec![touched(x).expect("a loose end").id]);
             if row[arc[0]] == '▼' {
                 ends.reverse();
@@ -121,8 +124,9 @@ fn has_path(edges: &Edges, from: InstanceId, to: InstanceId) -> bool {
     let mut reached = BTreeSet::from([from]);
     let mut open = vec![from];
     while let Some(next) = open.pop() {
-        let own = edges.range((next, InstanceId::new(AT, 0))..).take_while(|it| it.0 == next);
-        open.extend(own.map(|it| it.1).filter(|target| reached.insert(*target)));
+        let own =
+            edges.range((next, InstanceId::new(AT, 0))..).take_while(|(source, _)| *source == next);
+        open.extend(own.map(|(_, target)| *target).filter(|target| reached.insert(*target)));
     }
     reached.contains(&to)
 }
@@ -160,8 +164,9 @@ fn check(view: &View, size: (u16, u16), seen: &mut BTreeMap<&str, usize>) {
         let has_edge = members.iter().any(|from| members.iter().any(|to| is_edge(from, to)));
         assert!(!has_edge, "an edge among {members:?}\n{text}");
     }
-    let inside =
-        graph.iter().filter(|it| reading.shown.contains(&it.0) && reading.shown.contains(&it.1));
+    let inside = graph
+        .iter()
+        .filter(|(from, to)| reading.shown.contains(from) && reading.shown.contains(to));
     let missing = inside.filter(|(from, to)| !has_path(&claimed, *from, *to)).count();
     assert_eq!(lanes.undrawn, missing, "\n{text}");
     let executed = reading.shown.iter().filter(|id| view.replica(AT).has_executed(**id)).count();
@@ -195,7 +200,7 @@ fn paused(replicas: usize) -> SimulatedCluster {
 /// Delivers random messages until at most so many are left.
 fn deliver(cluster: &mut SimulatedCluster, random: &mut Rng, left: usize) {
     loop {
-        let ids: Vec<_> = cluster.in_flight().iter().map(|it| it.envelope.id).collect();
+        let ids: Vec<_> = cluster.in_flight().iter().map(|flight| flight.envelope.id).collect();
         if ids.len() <= left {
             return;
         }
