@@ -28,7 +28,8 @@ stage_tools() {
     [ -d /usr/share/gocode/src/google.golang.org/protobuf ] || apt_install golang-google-protobuf-dev
     python3 -m venv "$python" > /dev/null 2>&1 || { apt_install python3-venv; python3 -m venv "$python"; }
     "$python/bin/pip" install --quiet 'grpcio-tools==1.86.0' 'selenium==4.51.0' 'pexpect==4.9.0' 'check-jsonschema==0.40.0' \
-        'ruff==0.17.8' 'mypy==2.5.0' 'mypy-protobuf==5.1.0' 'types-grpcio==1.85.0.20261028' 'pillow==13.0.0'
+        'ruff==0.17.8' 'mypy==2.5.0' 'mypy-protobuf==5.1.0' 'types-grpcio==1.85.0.20261028' 'pillow==13.0.0' \
+        'psutil==7.2.2' 'pyte==0.8.2'
     # Only for its copy of axe-core.
     "$python/bin/pip" install --quiet --no-deps 'axe-playwright-python==0.1.8'
 }
@@ -71,10 +72,11 @@ stage_lint() {
 check_python() {
     mkdir -p "$python/stubs"
     python3 -m grpc_tools.protoc -Iproto --mypy_out="quiet:$python/stubs" --mypy_grpc_out="quiet:$python/stubs" epaxos/v1/{kv,command}.proto
-    ruff check --no-cache --line-length 110 examples .ci/*.py crates/web
-    ruff format --no-cache --line-length 110 --check examples .ci/*.py crates/web
+    ruff check --no-cache --line-length 110 examples .ci/*.py crates/web benches/features
+    ruff format --no-cache --line-length 110 --check examples .ci/*.py crates/web benches/features
     MYPYPATH=$python/stubs mypy --strict --follow-imports silent --cache-dir "$python/cache" --exclude _test examples/lock.py .ci crates/web/tests
     mypy --strict --ignore-missing-imports --cache-dir "$python/cache" crates/web/font.py
+    MYPYPATH=crates/web/tests mypy --strict --ignore-missing-imports --cache-dir "$python/cache" benches/features
 }
 
 stage_test() {

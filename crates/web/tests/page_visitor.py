@@ -68,9 +68,9 @@ class QuietHandler(SimpleHTTPRequestHandler):
 
 
 class Visitor:
-    def __init__(self) -> None:
+    def __init__(self, site: Path = SITE) -> None:
         self.folder = Path(tempfile.mkdtemp())
-        self.site = Path(shutil.copytree(SITE, self.folder / "course/monitor"))
+        self.site = Path(shutil.copytree(site, self.folder / "course/monitor"))
         handler = functools.partial(QuietHandler, directory=str(self.folder))
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
