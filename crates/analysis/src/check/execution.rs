@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::check::consensus::Consensus;
 use crate::check::fact::Fact;
-use crate::check::local::{Local, ordering_keys};
+use crate::check::local::Local;
 use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
 use epaxos_protocol::event::CommandResult;
@@ -243,7 +243,7 @@ impl Executions {
             }
         }
         local.executed += 1;
-        for (key, _) in ordering_keys(payload) {
+        for (key, _) in payload.ordering_accesses() {
             local.key_state(key).unexecuted.remove(id);
         }
         self.check_closure(execution, consensus, report);
@@ -297,7 +297,7 @@ impl Executions {
                 report.violation(Property::Closure, replica, id, sentence);
             }
         }
-        for (key, writes) in ordering_keys(payload) {
+        for (key, writes) in payload.ordering_accesses() {
             if !local.key_state(key).unexecuted.is_empty() {
                 local.prerequisites.add(id, (key, writes), &attributes.deps);
             }
@@ -543,8 +543,8 @@ impl Executions {
     pub(super) fn finish(&self, consensus: &Consensus, report: &mut ViolationLog) {
         for (one, local) in self.replicas.iter().enumerate() {
             let replica = ReplicaId::from_index(one);
-            for (id, executed) in local.decided.iter() {
-                if !executed && !local.trace_cut_off && !local.waits(id, consensus) {
+            if !local.trace_cut_off {
+                for id in local.overdue(consensus) {
                     let sentence =
                         format!("{replica} has not executed {id}, which waits for nothing");
                     report.violation(Property::Progress, replica, id, sentence);

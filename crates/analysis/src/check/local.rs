@@ -7,7 +7,7 @@ use crate::check::consensus::Consensus;
 use epaxos_protocol::store::keys::KeyMap;
 use epaxos_protocol::store::kv::Store;
 use epaxos_protocol::terms::attributes::Dependencies;
-use epaxos_protocol::terms::command::{Key, Payload, SCANS};
+use epaxos_protocol::terms::command::{Key, Payload};
 use epaxos_protocol::terms::epoch::Epoch;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_protocol::terms::space::Rows;
@@ -52,12 +52,6 @@ pub(super) struct KeyState {
     pub(super) latest_write: u64,
 }
 
-/// Returns the accesses that determine with what a payload interferes. Each write reads a hidden key, and each
-/// scan writes it.
-pub(super) fn ordering_keys(payload: &Payload) -> impl Iterator<Item = (&Key, bool)> {
-    payload.accesses().chain(payload.affects_scans().then(|| (&SCANS, payload.has_scan())))
-}
-
 impl Local {
     pub(super) fn new(replicas: usize) -> Self {
         Self {
@@ -100,7 +94,7 @@ impl Local {
     pub(super) fn decide(&mut self, id: InstanceId, payload: &Payload) {
         self.decided.insert(id, false);
         self.extend_prefix(id.replica);
-        for (key, writes) in ordering_keys(payload) {
+        for (key, writes) in payload.ordering_accesses() {
             self.key_state(key).unexecuted.insert(id, writes);
         }
     }
@@ -116,7 +110,7 @@ impl Local {
     /// Records that the replica still has to execute a decided instance.
     fn expect_execution(&mut self, id: InstanceId, consensus: &Consensus) {
         let Some((payload, _)) = consensus.decision(id) else { return };
-        for (key, writes) in ordering_keys(payload) {
+        for (key, writes) in payload.ordering_accesses() {
             self.key_state(key).unexecuted.insert(id, writes);
         }
     }
@@ -133,7 +127,7 @@ impl Local {
         for id in self.unexecuted() {
             self.decided.remove(id);
             let Some((payload, _)) = consensus.decision(id) else { continue };
-            for (key, _) in ordering_keys(payload) {
+            for (key, _) in payload.ordering_accesses() {
                 self.key_state(key).unexecuted.remove(id);
             }
         }
@@ -196,25 +190,31 @@ impl Local {
         self.decided.iter().filter(|(_, executed)| **executed).map(|(id, _)| id)
     }
 
-    /// Whether a decided instance reaches an undecided one.
-    pub(super) fn waits(&self, id: InstanceId, consensus: &Consensus) -> bool {
-        let mut seen = BTreeSet::from([id]);
-        let mut next = vec![id];
-        while let Some(id) = next.pop() {
-            let Some((_, attributes)) = consensus.decision(id) else { continue };
-            for last in attributes.deps.iter() {
-                if last.slot >= self.prefix[last.replica.index()] {
-                    return true;
-                }
-                let row = self.decided.row(last.replica).take_while(|(slot, _)| *slot <= last.slot);
-                for (slot, _) in row.filter(|(_, executed)| !**executed) {
-                    let dependency = InstanceId::new(last.replica, slot);
-                    if seen.insert(dependency) {
-                        next.push(dependency);
-                    }
+    /// Returns the decided instances that are not executed, although they reach no undecided one.
+    ///
+    /// Dependencies are prefixes of rows. So an instance waits if one of them includes the first slot of its row
+    /// that is undecided or waits. These slots only move down, and each dependency is looked at once.
+    pub(super) fn overdue(&self, consensus: &Consensus) -> BTreeSet<InstanceId> {
+        let mut overdue = BTreeSet::from_iter(self.unexecuted());
+        // Pairs of the last instance of a prefix, and an instance that depends on it.
+        let mut dependents = BTreeSet::new();
+        for id in &overdue {
+            if let Some((_, attributes)) = consensus.decision(*id) {
+                dependents.extend(attributes.deps.iter().map(|last| (last, *id)));
+            }
+        }
+        let rows = ReplicaId::all(self.prefix.len());
+        let mut blockers: Vec<_> =
+            rows.map(|row| InstanceId::new(row, self.prefix[row.index()])).collect();
+        while let Some(blocker) = blockers.pop() {
+            let end_of_row = InstanceId::new(blocker.replica, u64::MAX);
+            let blocked = (blocker, InstanceId::new(ReplicaId(0), 0))..(end_of_row, blocker);
+            for (_, id) in dependents.extract_if(blocked, |_| true) {
+                if overdue.remove(&id) {
+                    blockers.push(id);
                 }
             }
         }
-        false
+        overdue
     }
 }

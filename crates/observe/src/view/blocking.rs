@@ -1,11 +1,12 @@
 //! Which decisions the execution of a committed instance needs at one replica.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
 
 use crate::causality::EntryId;
 use crate::view::replica_view::{InstanceView, ReplicaView};
-use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::command::Key;
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX};
 use epaxos_protocol::terms::instance::Phase;
 
 impl ReplicaView {
@@ -59,18 +60,17 @@ impl ReplicaView {
         last: InstanceId,
     ) -> Option<Vec<(InstanceId, EntryId)>> {
         let start = self.instance(own)?.committed_in?;
-        let mut unreached = self.waiting_with(own, start)?;
-        unreached.remove(&own);
-        unreached.remove(&last);
+        let mut candidates = self.waiting_with(own, start)?;
+        candidates.remove(&own);
+        candidates.remove(&last);
+        let mut unreached = Unreached::new(candidates);
         // For each discovery, the one before it.
         let mut earlier: BTreeMap<InstanceId, Option<InstanceId>> = BTreeMap::new();
         // Each instance with the step from which the replica knew all the way to it, and the discovery of that step.
         let mut queue = BinaryHeap::from([Reverse((start, own, None))]);
-        let mut edges_left = EDGES_MAX;
         while let Some(Reverse((known_from, id, discovery))) = queue.pop() {
             let known = self.instance(id)?;
-            let deps = &known.attributes.deps;
-            if deps.contains(last) {
+            if known.attributes.deps.contains(last) {
                 let way = std::iter::successors(discovery, |id| earlier[id]);
                 let mut way: Vec<_> = way
                     .map(|id| Some((id, self.instance(id)?.committed_in?)))
@@ -78,11 +78,7 @@ impl ReplicaView {
                 way.reverse();
                 return Some(way);
             }
-            edges_left = edges_left.checked_sub(unreached.len())?;
-            let is_needed = |other: &InstanceId, state: &mut &InstanceView| {
-                deps.contains(*other) && state.payload.interferes_with(&known.payload)
-            };
-            for (next, state) in unreached.extract_if(.., is_needed) {
+            for (next, state) in unreached.take_dependencies_of(known) {
                 let commit = state.committed_in?;
                 if commit > known_from {
                     earlier.insert(next, discovery);
@@ -115,9 +111,47 @@ impl ReplicaView {
     }
 }
 
+/// The instances that a search has not reached. It finds those on which another one depends without looking at the rest.
+struct Unreached<'a> {
+    states: BTreeMap<InstanceId, &'a InstanceView>,
+    /// By key, and by whether they write it. Each row is in the order of the slots, and may still have an instance
+    /// that was reached through another key.
+    rows: BTreeMap<(&'a Key, bool), [VecDeque<InstanceId>; REPLICAS_MAX]>,
+}
+
+impl<'a> Unreached<'a> {
+    fn new(states: BTreeMap<InstanceId, &'a InstanceView>) -> Self {
+        let mut rows: BTreeMap<_, [VecDeque<_>; REPLICAS_MAX]> = BTreeMap::new();
+        for (id, state) in &states {
+            for access in state.payload.ordering_accesses() {
+                rows.entry(access).or_default()[id.replica.index()].push_back(*id);
+            }
+        }
+        Self { states, rows }
+    }
+
+    /// Removes and returns the instances that interfere with this one, and lie in its prefixes.
+    fn take_dependencies_of(
+        &mut self,
+        known: &'a InstanceView,
+    ) -> Vec<(InstanceId, &'a InstanceView)> {
+        let mut taken = Vec::new();
+        for (key, is_write) in known.payload.ordering_accesses() {
+            // Two reads do not interfere.
+            for (_, rows) in self.rows.range_mut((key, !is_write)..=(key, true)) {
+                for last in known.attributes.deps.iter() {
+                    let row = &mut rows[last.replica.index()];
+                    let needed = row.drain(..row.partition_point(|id| *id <= last));
+                    taken.extend(needed.filter_map(|id| self.states.remove_entry(&id)));
+                }
+            }
+        }
+        taken
+    }
+}
+
 /// How many interfering instances of a row the search for a blocker follows from one instance.
 const ROW_SEARCHED: usize = 50;
 
-/// The limits of a search for discoveries. A screen makes one for each row of a list.
+/// The limit of a search for discoveries. A screen makes one for each row of a list.
 const INSTANCES_MAX: usize = 2_000;
-const EDGES_MAX: usize = 200_000;

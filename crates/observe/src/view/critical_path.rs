@@ -4,6 +4,7 @@
 //! dependencies, whose decisions name further ones. The path follows the decisions that have led to the last one, so it
 //! leaves out all that the replica has waited for in parallel, and got sooner.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use crate::events::cluster_event::Effect;
 use crate::events::log::{Entry, EntryId};
 use crate::metrics::series::{Request, RequestEnd};
 use crate::view::View;
-use crate::view::wait::{KeptPaths, WaitCause, WaitPart};
+use crate::view::wait::{WaitCause, WaitPart};
 use crate::view::wait_cause::{Awaited, PRESENT};
 use epaxos_protocol::event::{Event, HeldFor};
 use epaxos_protocol::terms::id::InstanceId;
@@ -71,21 +72,19 @@ impl View {
         })
     }
 
-    /// Now and then, keeps the paths of a few more of the slowest requests. The limit bounds the cost of a step.
+    /// Now and then, keeps the path of one more of the slowest requests. The limit bounds the cost of a step.
     pub(super) fn keep_paths(&mut self) {
         if !self.log.len().is_multiple_of(KEEP_EVERY) {
             return;
         }
-        let mut kept = KeptPaths::new();
-        let mut new = 0;
-        for request in self.series.slowest_requests() {
-            let key = request.key();
-            new += usize::from(!self.kept_paths.contains_key(&key));
-            if new <= KEPT_AT_ONCE || self.kept_paths.contains_key(&key) {
-                kept.insert(key, self.critical_path(request));
-            }
-        }
-        self.kept_paths = kept;
+        let mut slowest = self.series.slowest_requests();
+        let Some(new) = slowest.find(|request| !self.kept_paths.contains_key(&request.key()))
+        else {
+            return;
+        };
+        self.kept_paths.insert(new.key(), self.critical_path(new));
+        let wanted: BTreeSet<_> = self.series.slowest_requests().map(Request::key).collect();
+        self.kept_paths.retain(|key, _| wanted.contains(key));
     }
 }
 
@@ -254,7 +253,5 @@ fn decided_in(entry: &Entry) -> Option<InstanceId> {
     })
 }
 
-/// The distance of the steps at which paths are kept. The log has at least several times as many.
-const KEEP_EVERY: u64 = 1_024;
-
-const KEPT_AT_ONCE: usize = 8;
+/// The distance of the steps at which a path is kept.
+const KEEP_EVERY: u64 = 128;

@@ -260,6 +260,12 @@ impl Payload {
         self.operations().any(|operation| operation.is_write() || operation.is_list())
     }
 
+    /// Returns the accesses that determine with what the payload interferes. Each write reads a hidden key, and each
+    /// scan writes it.
+    pub fn ordering_accesses(&self) -> impl Iterator<Item = (&Key, bool)> {
+        self.accesses().chain(self.affects_scans().then(|| (&SCANS, self.has_scan())))
+    }
+
     /// Returns whether one of the two payloads has a scan, and the other one a write or a scan.
     pub fn interferes_by_scan(&self, other: &Payload) -> bool {
         self.has_scan() && other.affects_scans() || other.has_scan() && self.affects_scans()
