@@ -490,6 +490,11 @@ impl View {
         self.past_conditions.at(entry, &self.conditions)
     }
 
+    /// Returns the entry of the log in which a replica crashed, if it was down when `entry` happened.
+    pub fn crash_before(&self, replica: ReplicaId, entry: EntryId) -> Option<EntryId> {
+        self.past_faults.crash_before(replica, entry).filter(|crash| *crash >= self.log.truncated())
+    }
+
     /// Returns one replica.
     pub fn replica(&self, id: ReplicaId) -> &ReplicaView {
         &self.replicas[id.index()]

@@ -316,15 +316,7 @@ impl<'a> Evidence<'a> {
 
     /// Returns the entry in which a replica crashed, if it was down when `entry` happened.
     pub(super) fn crash_before(self, replica: ReplicaId, entry: EntryId) -> Option<EntryId> {
-        let mut own = self.before(entry).filter(|before| before.step.replica == replica);
-        // These inputs happen to messages in flight and tell nothing about the replica.
-        let last = own.find(|before| {
-            !matches!(
-                before.step.input,
-                StepInput::Drop(_) | StepInput::Duplicate(..) | StepInput::Lose(_)
-            )
-        })?;
-        matches!(last.step.input, StepInput::Crash | StepInput::Panic(_)).then_some(last.id)
+        self.0.crash_before(replica, entry)
     }
 
     /// Returns the observer for a question that names no replica: the replica that knows the

@@ -1,11 +1,12 @@
 //! The lost messages of each instance, and the replicas that were unavailable at earlier log entries.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
 
 use crate::causality::EntryId;
 use crate::events::cluster_event::StepInput;
 use crate::events::log::Entry;
-use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// An index of the faults in the log.
@@ -16,6 +17,8 @@ pub(crate) struct PastFaults {
     loss_order: VecDeque<(InstanceId, EntryId)>,
     /// Each change of the unavailable replicas, with the first entry to which it applies.
     outages: VecDeque<(EntryId, ReplicaSet)>,
+    /// For each replica, the entries from each crash to its next step.
+    downtimes: [Vec<Range<EntryId>>; REPLICAS_MAX],
 }
 
 impl PastFaults {
@@ -26,6 +29,7 @@ impl PastFaults {
             self.losses.insert(loss);
             self.loss_order.push_back(loss);
         }
+        self.add_to_downtimes(entry, first);
         while let Some(old) = self.loss_order.front().filter(|(_, entry)| *entry < first) {
             self.losses.remove(old);
             self.loss_order.pop_front();
@@ -33,6 +37,29 @@ impl PastFaults {
         while self.outages.get(1).is_some_and(|(since, _)| *since <= first) {
             self.outages.pop_front();
         }
+    }
+
+    fn add_to_downtimes(&mut self, entry: &Entry, first: EntryId) {
+        let input = &entry.step.input;
+        // These happen to messages in flight, and tell nothing about the replica.
+        if matches!(input, StepInput::Drop(_) | StepInput::Duplicate(..) | StepInput::Lose(_)) {
+            return;
+        }
+        let downtimes = &mut self.downtimes[entry.step.replica.index()];
+        if let Some(last) = downtimes.last_mut() {
+            last.end = last.end.min(entry.id);
+        }
+        if matches!(input, StepInput::Crash | StepInput::Panic(_)) {
+            downtimes.retain(|downtime| downtime.start >= first);
+            downtimes.push(entry.id..EntryId::MAX);
+        }
+    }
+
+    /// Returns the entry in which a replica crashed, if it has taken no step between that and `entry`.
+    pub(crate) fn crash_before(&self, replica: ReplicaId, entry: EntryId) -> Option<EntryId> {
+        let downtimes = self.downtimes.get(replica.index())?;
+        let last = downtimes.iter().rfind(|downtime| downtime.start < entry)?;
+        (entry <= last.end).then_some(last.start)
     }
 
     /// Records the replicas that are unavailable from an entry on.
