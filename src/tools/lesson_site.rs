@@ -24,7 +24,7 @@ pub fn files(lessons: &[(String, Lesson)]) -> anyhow::Result<Vec<(String, String
             index,
             "<section><h2><a href=\"{file}\">{number}. {title}</a></h2><p>{about}</p></section>"
         )?;
-        files.push((file, page(&lesson.title, &[("", view)], &pages)));
+        files.push((file, page(&lesson.title, &[("", view)], 0, &pages)));
     }
     files.push(("index.html".to_owned(), document("Lessons on Egalitarian Paxos", &index)));
     Ok(files)

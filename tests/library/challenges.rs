@@ -238,7 +238,7 @@ fn a_removed_rule_is_recorded_and_stays_in_the_simulator() {
         config.options.rules = removed.rules();
         let run = shared(&config, Vec::new());
         assert_eq!(RemovedRule::of(run.config().options.rules), Some(removed));
-        let page = html::page("A run", &[("", run.start().view())], &serde_json::Value::Null);
+        let page = html::page("A run", &[("", run.start().view())], 0, &serde_json::Value::Null);
         assert!(page.contains(&format!("A run (RULE OFF: {removed})")));
         let script = BranchFormat::Script.write(&run, BranchId::MAIN).unwrap_err();
         assert!(script.starts_with("a script cannot turn a rule off"), "{script}");

@@ -163,6 +163,12 @@ function fitTables() {
   for (const { node, lanes } of runs) node.classList.toggle("narrow", node.querySelector(".stores").offsetWidth < 140 + 88 * lanes.length);
 }
 
+// In the middle of a long run, an instance gets its answers only with its execution.
+function laterAnswers(run, name) {
+  const step = run.steps.find(({ id, set }) => id > current && set[`w ${name}`]);
+  return step && { answers: step.set[`w ${name}`], since: step.id };
+}
+
 function why(run, known) {
   if (!known) return [html("p", {}, "Select an instance to ask about it.")];
   const answers = known.answers.map(([question, ...clauses], index) => html("details", index ? {} : { open: "" },
@@ -183,7 +189,7 @@ function show(run, chosen) {
   put(".diagram", ...diagram(run, steps.slice(-DIAGRAM_ROWS), flights));
   put(".flights", ring(run, flights, state.down, hasAdvanced), flightList(flights));
   put(".graph", ...graph(run, state, selected));
-  put(".why", ...why(run, state.w.get(selected)));
+  put(".why", ...why(run, state.w.get(selected) ?? laterAnswers(run, selected)));
   put(".stores", table(run, "key", state.s, (key) => key, (value) => html("td", {}, texts[value])));
   put(".instances", table(run, "ask why", state.i,
     (name, row) => html("button", { "aria-pressed": name === selected, onclick: () => choose(run, name) },

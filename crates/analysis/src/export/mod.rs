@@ -130,7 +130,7 @@ pub fn export(format: Format, view: &View) -> String {
         Format::Svg => svg::text(view),
         Format::Csv => csv::text(view),
         Format::Html => {
-            html::page("A run of Egalitarian Paxos", &[("", view)], &serde_json::Value::Null)
+            html::page("A run of Egalitarian Paxos", &[("", view)], 0, &serde_json::Value::Null)
         }
         Format::SpaceTime => {
             let diagram = space_time::picture(view, &space_time::DiagramPart::default());

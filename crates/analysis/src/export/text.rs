@@ -13,6 +13,10 @@ use epaxos_protocol::terms::message::Envelope;
 
 /// Returns a text on one line, shortened to `most` characters.
 pub(crate) fn one_line(text: &str, most: usize) -> String {
+    // Most texts are short, and a pass over the characters is a large part of an export.
+    if text.len() <= most {
+        return shown::on_one_line(text);
+    }
     let mut line: String = shown::on_one_line(text).chars().take(most).collect();
     if text.chars().nth(most).is_some() {
         line.pop();

@@ -14,7 +14,7 @@ use crate::timeline::packed_run::{self, Refusal, RunLimits};
 use crate::timeline::recorder::Recorder;
 use crate::timeline::tree::{Branch, BranchId, RunTree};
 use epaxos_observe::control::cluster::{Cluster, ProposedOperation, Proposer};
-use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_observe::events::cluster_event::{Effect, Step, StepInput};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::view::View;
 use epaxos_protocol::rules::Rules;
@@ -86,29 +86,30 @@ pub(super) fn recording_of(
     branch: BranchId,
     steps: u64,
 ) -> Result<String, String> {
+    record(run_tree, branch, steps).map(|(text, _)| text)
+}
+
+/// Returns the first steps of a branch as a recording, and the cluster after them.
+fn record(
+    run_tree: &RunTree,
+    branch: BranchId,
+    steps: u64,
+) -> Result<(String, SimulatedCluster), String> {
     run_tree.check_reproducible()?;
     let mut cluster = run_tree.start();
     cluster.record_events();
     let config = run_tree.config();
     let (mut recorder, mut text) = Recorder::new(config);
     text.push('\n');
-    let mut view = View::new(config.clone());
     for at in 0..steps {
         run_tree.replay_step(branch, at, &mut cluster).map_err(|it| it.to_string())?;
-        for event in cluster.take_events() {
-            // A recording does not say where messages are held.
-            if matches!(event, ClusterEvent::Held(..)) {
-                continue;
-            }
-            recorder.record_event(&event);
-            view.apply(event);
-            for line in recorder.lines(&view.log) {
-                writeln!(text, "{line}").expect("strings take any text");
-            }
+        cluster.take_events().iter().for_each(|event| recorder.record_event(event));
+        for line in recorder.lines(&cluster.view().log) {
+            writeln!(text, "{line}").expect("strings take any text");
         }
     }
     writeln!(text, "{}", recorder.end()).expect("strings take any text");
-    Ok(text)
+    Ok((text, cluster))
 }
 
 /// Returns a branch as a script that replays it message by message, at the same times. The function
@@ -258,8 +259,7 @@ fn proposal(at: ReplicaId, commands: &[Command]) -> Result<String, String> {
 /// Returns a branch as a Rust test. The test replays the run, compares the digest after each step,
 /// and then compares the instances of each replica.
 fn rust(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
-    let recording = recording(run_tree, branch)?;
-    let end = run_tree.clone().at(branch, u64::MAX).map_err(|it| it.to_string())?;
+    let (recording, end) = record(run_tree, branch, run_tree.get(branch).map_or(0, Branch::len))?;
     let known = known(end.view());
     let mut ended = String::new();
     for line in &known {

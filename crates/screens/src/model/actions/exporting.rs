@@ -148,5 +148,5 @@ fn comparison(mut tree: RunTree, branch: BranchId) -> Result<String, String> {
     let ends = [one?, other?];
     let runs = ends.each_ref().map(|(name, end)| (name.as_str(), end.view()));
     let title = format!("Two runs that differ from step #{shared} on");
-    Ok(html::page(&title, &runs, &serde_json::Value::Null))
+    Ok(html::page(&title, &runs, shared, &serde_json::Value::Null))
 }
