@@ -176,7 +176,7 @@ pub(crate) enum CliCommand {
         /// Replay the recording in the simulator and compare every step, without the monitor
         #[arg(long)]
         check: bool,
-        /// Replay the recording on a new gRPC cluster and compare every step and state
+        /// Replay the recording on a new gRPC cluster and compare every step, and the states
         #[arg(long, conflicts_with = "check")]
         live: bool,
         /// The monitor's screen.

@@ -236,11 +236,12 @@ fn find_violation(cluster: &SimulatedCluster) -> (Vec<ReplayStep>, String) {
     }
 }
 
-/// A search that keeps its states needs 8 KB or more for each. It may visit 100,000.
+/// A search that keeps its states needs 8 KB or more for each. It may visit 100,000. The states of single
+/// replicas that it keeps are far fewer.
 #[test]
 fn a_search_keeps_no_states() {
     let cluster = after(ClusterConfig::new(5), &["pause", "put x 1", "put x 2 @R1"]);
     let mut search = ScheduleSearch::new(&cluster, Goal::parse("banana").unwrap());
-    let memory = allocation_counter::measure(|| assert_eq!(search.advance(500), None));
-    assert!(memory.bytes_max < 500 * 2_000, "{} bytes", memory.bytes_max);
+    let memory = allocation_counter::measure(|| assert_eq!(search.advance(2_000), None));
+    assert!(memory.bytes_max < 2_000 * 2_000, "{} bytes", memory.bytes_max);
 }

@@ -208,7 +208,7 @@ impl Visit {
 
     /// Does a slice of a job. Returns false if there is none.
     pub(crate) fn work(&mut self) -> bool {
-        let has_job = self.app().context().has_job();
+        let has_job = self.app().context().can_use_idle_time();
         if has_job {
             self.send(ScreenEvent::ContinueJob);
         }

@@ -290,7 +290,7 @@ fn a_rerun_reports_the_first_difference() {
     assert!(why.starts_with("NOT DETERMINISTIC: the run on gRPC differs at #4"), "{why}");
 
     let mut other = expected.clone();
-    other[3].state ^= 1;
+    other[3].state = other[3].state.map(|state| state ^ 1);
     let (same, why) = rerun(&other);
     assert_eq!(same, 3);
     assert!(why.contains("has a different state after the same effects"), "{why}");

@@ -61,6 +61,8 @@ pub struct SimulatedCluster {
     /// The checks of replicas that lack a rule. Their assertions would fail after a violation, so the
     /// cluster stops there.
     checker: Option<Box<Checker>>,
+    /// See [`Self::expect_step`].
+    expected: Option<Arc<Step>>,
     /// With more steps than this, the cluster refuses all inputs, and its time stops.
     pub(crate) step_limit: u64,
 }
@@ -71,6 +73,7 @@ impl SimulatedCluster {
         let removed = RemovedRule::of(config.options.rules);
         Self {
             checker: removed.map(|_| Box::new(Checker::for_options(&config.options))),
+            expected: None,
             step_limit: u64::MAX,
             set_aside: BTreeMap::new(),
             replicas: Replicas::new(&config),
@@ -140,6 +143,11 @@ impl SimulatedCluster {
         }
         self.view.apply(event);
         self.replicas.widen(self.view.replicas.len(), &self.view.config.options);
+    }
+
+    /// Lets the next step share the memory of this one, if they are equal. Steps are most of a long run.
+    pub(crate) fn expect_step(&mut self, step: Option<Arc<Step>>) {
+        self.expected = step;
     }
 
     /// Adds a replica, unless the cluster has its ID.
@@ -212,7 +220,9 @@ impl SimulatedCluster {
 
     /// Applies an input. All changes of the replicas go through this method.
     fn apply_at(&mut self, id: ReplicaId, input: StepInput, now: Time) {
-        let step = Arc::new(self.replicas.apply(id, input, now));
+        let step = self.replicas.apply(id, input, now);
+        let expected = self.expected.take().filter(|expected| **expected == step);
+        let step = expected.unwrap_or_else(|| Arc::new(step));
         self.publish(ClusterEvent::Step(step.clone()));
         for effect in &step.effects {
             match effect {

@@ -23,7 +23,7 @@ pub struct Replicas {
 
 /// A replica with its own clock. The clock is ahead of the common one after a timer was fired manually.
 #[derive(Clone, Debug)]
-struct Clocked {
+pub(crate) struct Clocked {
     stepper: Stepper,
     now: Time,
 }
@@ -57,6 +57,21 @@ impl Replicas {
     /// Returns all hosts in order.
     pub(crate) fn hosts(&self) -> impl DoubleEndedIterator<Item = &Restartable<Store>> + Clone {
         self.nodes.iter().map(|node| &node.stepper.host)
+    }
+
+    /// Returns a replica, which other clusters can share.
+    pub(crate) fn shared(&self, id: ReplicaId) -> &Arc<Clocked> {
+        &self.nodes[id.index()]
+    }
+
+    /// Replaces a replica by that of another cluster.
+    pub(crate) fn share(&mut self, id: ReplicaId, replica: Arc<Clocked>) {
+        self.nodes[id.index()] = replica;
+    }
+
+    /// Returns the number of the messages that a replica has sent.
+    pub(crate) fn sent(&self, id: ReplicaId) -> u64 {
+        self.nodes[id.index()].stepper.sent
     }
 
     /// Returns the time of a replica's own clock.

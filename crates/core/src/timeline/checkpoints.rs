@@ -1,19 +1,25 @@
 //! Copies of the cluster at some steps, which shorten every replay.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::branch::BranchId;
+use epaxos_observe::control::cluster::Cluster;
 
 /// Copies of the cluster, by branch and number of steps. Each copy contains the whole view of the
-/// cluster, so the tree keeps few of them.
+/// cluster, so the tree keeps few of them, and its own copies share them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Checkpoints {
-    kept: BTreeMap<(BranchId, u64), SimulatedCluster>,
+    kept: BTreeMap<(BranchId, u64), Arc<SimulatedCluster>>,
     /// The distance between the checkpoints of each branch, in steps.
     strides: BTreeMap<BranchId, u64>,
     /// The targets of recent long replays, the latest last.
-    recent: VecDeque<((BranchId, u64), SimulatedCluster)>,
+    recent: VecDeque<((BranchId, u64), Arc<SimulatedCluster>)>,
+    /// The cluster that [follows](crate::timeline::follower) the run itself.
+    pub(super) follower: Option<Arc<SimulatedCluster>>,
+    /// Whether that cluster has met a step that it cannot replay.
+    pub(super) has_diverged: bool,
 }
 
 impl Checkpoints {
@@ -33,7 +39,11 @@ impl Checkpoints {
         let fits = |(of, at): &(BranchId, u64)| *of == branch && (min..=max).contains(at);
         let recent = self.recent.iter().filter(|(position, _)| fits(position));
         let recent = recent.map(|((_, at), cluster)| (*at, cluster));
-        found.into_iter().chain(recent).max_by_key(|(at, _)| *at)
+        let follower = self.follower.iter().map(|cluster| (cluster.view().log.len(), cluster));
+        let follower = follower.filter(|(at, _)| fits(&(BranchId::MAIN, *at)));
+        let (at, cluster) =
+            found.into_iter().chain(recent).chain(follower).max_by_key(|(at, _)| *at)?;
+        Some((at, cluster))
     }
 
     /// Keeps the cluster after `at` steps until newer ones replace it.
@@ -42,7 +52,7 @@ impl Checkpoints {
         if self.recent.len() == RECENT_MAX {
             self.recent.pop_front();
         }
-        self.recent.push_back(((branch, at), cluster.clone()));
+        self.recent.push_back(((branch, at), Arc::new(cluster.clone())));
     }
 
     /// Offers the cluster after `at` steps. A copy is kept if `at` is a multiple of the branch's
@@ -57,7 +67,7 @@ impl Checkpoints {
             let stride = *stride;
             self.kept.retain(|(other, at), _| *other != branch || at.is_multiple_of(stride));
         }
-        self.kept.insert((branch, at), cluster.clone());
+        self.kept.insert((branch, at), Arc::new(cluster.clone()));
     }
 
     /// Offers the cluster on the way to `goal`. Copies cost time and memory, and people mostly go on near the

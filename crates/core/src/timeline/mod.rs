@@ -19,6 +19,8 @@ mod checkpoints;
 pub mod compare;
 pub mod digest;
 mod equivalence;
+mod expected;
+mod follower;
 pub mod goal;
 pub mod link;
 pub mod opened_run;

@@ -8,6 +8,8 @@
 //! A state is a copy of all replicas, so the search keeps only the action that leads to each one, and
 //! repeats these actions when it examines the state.
 
+mod known_steps;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -25,6 +27,7 @@ use crate::sim::schedule::{MessageChoice, ScheduledAction};
 use crate::sim::shrink::{fewest, shrink};
 use crate::sim::simulation;
 use crate::timeline::goal::Goal;
+use crate::timeline::search::known_steps::{KnownSteps, content, hash_of};
 use epaxos_analysis::check::Checker;
 use epaxos_observe::control::cluster::{Cluster, Proposer};
 use epaxos_observe::control::stepwise::Stepwise;
@@ -53,6 +56,7 @@ pub struct ScheduleSearch {
     /// between the two. The start has none.
     visited: Vec<Option<(usize, ScheduledAction)>>,
     known: BTreeSet<u64>,
+    steps: KnownSteps,
     /// How many of the visited states were examined.
     tried: usize,
     /// The state before the last examined one, with its index. The next one often follows it too.
@@ -111,8 +115,8 @@ pub enum SearchOutcome {
 struct SearchState {
     replicas: Replicas,
     flights: Vec<Envelope>,
-    /// `None` after a step of the replica. Most repeated and random steps need no new one.
-    fingerprints: Vec<Option<u64>>,
+    /// Those of the replicas. Only [`Self::perform_known`] updates them: random runs need none.
+    fingerprints: Vec<u64>,
     /// How many duplicates of each message exist.
     copies: BTreeMap<(ReplicaId, u64), u32>,
     proposer: Proposer,
@@ -143,6 +147,7 @@ impl ScheduleSearch {
             visited: Vec::new(),
             known: BTreeSet::new(),
             tried: 0,
+            steps: KnownSteps::new(&start.replicas),
             start,
         };
         search.begin();
@@ -215,7 +220,7 @@ impl ScheduleSearch {
         let state = self.state(index);
         for action in state.actions(self.stage == SearchStage::Faults) {
             let mut next = state.clone();
-            let Some(step) = next.perform(&action) else { continue };
+            let Some(step) = next.perform_known(&action, &mut self.steps) else { continue };
             if self.goal.is_met(&entry(step, &next), &next.replicas, &self.empty_view) {
                 let mut actions = self.actions_to(index);
                 actions.push(action);
@@ -238,9 +243,9 @@ impl ScheduleSearch {
         let Some((before, action)) = &self.visited[index] else { return self.start.clone() };
         let parent = match self.parent.take() {
             Some((kept, parent)) if kept == *before => parent,
-            _ => self.start.after(&self.actions_to(*before)),
+            _ => self.start.after(&self.actions_to(*before), &mut self.steps),
         };
-        let state = parent.after(std::slice::from_ref(action));
+        let state = parent.after(std::slice::from_ref(action), &mut self.steps);
         self.parent = Some((*before, parent));
         state
     }
@@ -362,7 +367,7 @@ impl SearchState {
             .iter()
             .map(|it| ((it.id.sender, it.id.number), copies(it.id, cluster.in_flight())));
         Self {
-            fingerprints: replicas.hosts().map(|_| None).collect(),
+            fingerprints: replicas.hosts().map(Restartable::fingerprint).collect(),
             copies: copies.collect(),
             proposer: cluster.proposer().clone(),
             now: cluster.now(),
@@ -374,24 +379,9 @@ impl SearchState {
 
     /// Returns a hash that is equal for states with the same possible futures. Messages count by
     /// their content, not by their names.
-    fn hash(&mut self) -> u64 {
-        use std::hash::{DefaultHasher, Hash, Hasher};
-        self.complete_fingerprints();
-        let message = |envelope: &Envelope| {
-            let mut hasher = DefaultHasher::new();
-            (envelope.id.sender, envelope.to, envelope.epoch, &envelope.message).hash(&mut hasher);
-            hasher.finish()
-        };
-        let flights = self.flights.iter().map(message).fold(0, u64::wrapping_add);
-        let mut hasher = DefaultHasher::new();
-        (&self.fingerprints, flights).hash(&mut hasher);
-        hasher.finish()
-    }
-
-    fn complete_fingerprints(&mut self) {
-        for (fingerprint, host) in self.fingerprints.iter_mut().zip(self.replicas.hosts()) {
-            fingerprint.get_or_insert_with(|| host.fingerprint());
-        }
+    fn hash(&self) -> u64 {
+        let flights = self.flights.iter().map(content).fold(0, u64::wrapping_add);
+        hash_of((&self.fingerprints, flights))
     }
 
     fn all(&self) -> impl Iterator<Item = ReplicaId> + use<> {
@@ -477,20 +467,44 @@ impl SearchState {
         })
     }
 
-    fn after(&self, actions: &[ScheduledAction]) -> Self {
+    fn after(&self, actions: &[ScheduledAction], steps: &mut KnownSteps) -> Self {
         let mut state = self.clone();
         for action in actions {
-            state.perform(action);
+            state.perform_known(action, steps);
         }
-        // Each successor would compute them again.
-        state.complete_fingerprints();
         state
     }
 
     /// Performs an action, if it is possible.
     fn perform(&mut self, action: &ScheduledAction) -> Option<Step> {
+        let (id, input) = self.take_input(action)?;
+        let step = self.replicas.apply(id, input, self.now);
+        self.follow(&step);
+        Some(step)
+    }
+
+    /// The same for one of [`Self::actions`].
+    fn perform_known(&mut self, action: &ScheduledAction, steps: &mut KnownSteps) -> Option<Step> {
+        let (id, input) = self.take_input(action)?;
+        let fingerprint = &mut self.fingerprints[id.index()];
+        let step = steps.apply(&mut self.replicas, (id, input), fingerprint, self.now);
+        self.follow(&step);
+        Some(step)
+    }
+
+    fn follow(&mut self, step: &Step) {
+        self.entries += 1;
+        for effect in &step.effects {
+            if let Effect::Send(envelope) = effect {
+                self.flights.push(envelope.clone());
+            }
+        }
+    }
+
+    /// Returns the input of an action if it is possible, and takes its message from the network.
+    fn take_input(&mut self, action: &ScheduledAction) -> Option<(ReplicaId, StepInput)> {
         let host = |id: ReplicaId| self.replicas.host(id);
-        let (id, input) = match action {
+        Some(match action {
             ScheduledAction::Propose(id, proposals) => {
                 host(*id).check_serves().ok()?;
                 (*id, StepInput::Propose(self.proposer.name(proposals.clone())))
@@ -530,16 +544,7 @@ impl SearchState {
                 host(*id).check_down().ok()?;
                 (*id, StepInput::Restart)
             }
-        };
-        let step = self.replicas.apply(id, input, self.now);
-        self.entries += 1;
-        self.fingerprints[id.index()] = None;
-        for effect in &step.effects {
-            if let Effect::Send(envelope) = effect {
-                self.flights.push(envelope.clone());
-            }
-        }
-        Some(step)
+        })
     }
 }
 

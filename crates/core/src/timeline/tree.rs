@@ -7,7 +7,7 @@ use crate::timeline::checkpoints::Checkpoints;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_observe::events::log::Log;
-use epaxos_observe::events::replay_step::{ExpectedStep, ReplayStep};
+use epaxos_observe::events::replay_step::ReplayStep;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
@@ -62,7 +62,7 @@ pub struct RunTree {
     start: SimulatedCluster,
     branches: BTreeMap<BranchId, Branch>,
     next: u32,
-    checkpoints: Checkpoints,
+    pub(super) checkpoints: Checkpoints,
 }
 
 impl RunTree {
@@ -477,21 +477,6 @@ impl RunTree {
             .extend(run.steps.iter().skip(usize::try_from(at).unwrap_or(usize::MAX)).cloned());
         branch.settings.extend(run.settings.range(at + 1..).map(|(at, it)| (*at, it.clone())));
         Ok(id)
-    }
-
-    /// Replays a branch, and returns each step with its effects.
-    pub fn expected(&self, id: BranchId) -> Result<Vec<ExpectedStep>, Divergence> {
-        let mut cluster = self.start();
-        let len = self.get(id).map_or(0, Branch::len);
-        let mut expected = Vec::new();
-        for at in 0..len {
-            self.replay_step(id, at, &mut cluster)?;
-            let entry = cluster.view().log.get(at).expect("the latest is kept");
-            let step = entry.step.clone();
-            let state = cluster.host(step.replica).fingerprint();
-            expected.push(ExpectedStep { step, state });
-        }
-        Ok(expected)
     }
 
     /// Applies the settings that people changed at position `at` of a branch.

@@ -71,8 +71,9 @@ pub struct ExpectedStep {
     /// The step.
     pub step: Arc<Step>,
     /// The state of the replica after the step:
-    /// [`Restartable::fingerprint`](epaxos_protocol::host::Restartable::fingerprint).
-    pub state: u64,
+    /// [`Restartable::fingerprint`](epaxos_protocol::host::Restartable::fingerprint). Its cost grows with the log,
+    /// so most steps of a long run have none.
+    pub state: Option<u64>,
 }
 
 impl ReplayInput {

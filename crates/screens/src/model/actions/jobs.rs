@@ -23,6 +23,16 @@ impl Context {
         self.is_replaying() || self.jobs.tasks().any(|job| job.task.is_some())
     }
 
+    /// Whether the same event would do a job, or prepare the way back, for which nobody waits yet.
+    pub fn can_use_idle_time(&self) -> bool {
+        self.has_job() || self.needs_following()
+    }
+
+    pub(super) fn needs_following(&self) -> bool {
+        // Other processes may run another version, whose steps could end a replay with a panic.
+        self.timeline.is_live() && !self.is_elsewhere() && self.timeline.run_tree.needs_following()
+    }
+
     /// Whether a job or a long command is about to change the displayed position.
     pub(crate) fn is_replaying(&self) -> bool {
         self.jobs.replay().is_some() || self.timeline.is_branch_busy()

@@ -47,9 +47,18 @@ pub(crate) fn continue_job(cx: &mut Context) -> Result<Option<Action>, String> {
         Some(Job::WhatIf(what_if)) => continue_what_if(cx, what_if)?,
         Some(Job::Advance(advance)) => continue_advance(cx, advance),
         _ if cx.timeline.is_branch_busy() => serve_branch(cx),
-        _ => continue_task(cx),
+        _ if cx.has_job() => continue_task(cx),
+        _ => follow_live_run(cx),
     }
     Ok(None)
+}
+
+fn follow_live_run(cx: &mut Context) {
+    if cx.needs_following()
+        && let Some(live) = &cx.timeline.live
+    {
+        cx.timeline.run_tree.follow(&live.view.log);
+    }
 }
 
 fn continue_task(cx: &mut Context) {

@@ -56,7 +56,7 @@ pub enum RerunError {
 
 impl LiveCluster {
     /// Starts a cluster with this configuration, and gives it the same inputs at the same times.
-    /// Compares the effects of each step, and the state of the replica after it, with the expected
+    /// Compares the effects of each step, and the states that are given, with the expected
     /// ones. After each step, calls `progress` with the number of identical steps.
     pub fn rerun(
         config: &ClusterConfig,
@@ -105,6 +105,7 @@ impl LiveCluster {
         if let Some(what) = difference(step, &entry.step) {
             return Err(differs(what));
         }
+        let Some(state) = state else { return Ok(()) };
         let impossible = |reason| RerunError::Impossible { at, reason };
         let own = self.fingerprint(step.replica).map_err(impossible)?;
         if own != *state {
