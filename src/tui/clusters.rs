@@ -25,21 +25,25 @@ impl ClusterLink {
         Self { config, requests, reports, backlog: Arc::default() }
     }
 
-    /// Waits for the next reports. After the end of the cluster, it waits forever.
-    pub(super) async fn next(&mut self) -> Vec<Report> {
+    /// Waits for the next reports, at most `most`. After the end of the cluster, it waits forever.
+    pub(super) async fn next(&mut self, most: usize) -> Vec<Report> {
         match self.reports.recv().await {
-            Some(first) => drain(first, &mut self.reports),
+            Some(first) => drain(first, &mut self.reports, most),
             None => std::future::pending().await,
         }
     }
 
     /// Lets reports gather until `earliest`, since every event updates all panes. Does not wait if the monitor
     /// is behind.
-    pub(super) async fn next_from(&mut self, earliest: tokio::time::Instant) -> Vec<Report> {
+    pub(super) async fn next_from(
+        &mut self,
+        earliest: tokio::time::Instant,
+        most: usize,
+    ) -> Vec<Report> {
         if self.reports.len() < GATHERED_MAX {
             tokio::time::sleep_until(earliest).await;
         }
-        self.next().await
+        self.next(most).await
     }
 
     /// Disconnects from the cluster, which ends unless its host keeps it.
@@ -77,10 +81,14 @@ pub(super) fn ask<T: Send>(
     })
 }
 
-/// Returns `first` and the available reports after it, at most [`REPORTS_AT_ONCE`].
-pub(super) fn drain(first: Report, reports: &mut UnboundedReceiver<Report>) -> Vec<Report> {
+/// Returns `first` and the available reports after it, at most `most`.
+pub(super) fn drain(
+    first: Report,
+    reports: &mut UnboundedReceiver<Report>,
+    most: usize,
+) -> Vec<Report> {
     let mut drained = vec![first];
-    while drained.len() < REPORTS_AT_ONCE
+    while drained.len() < most
         && let Ok(report) = reports.try_recv()
     {
         drained.push(report);
@@ -95,9 +103,6 @@ pub(super) fn weight(event: &ScreenEvent) -> u64 {
         |report: &Report| if let Report::Event(event) = report { event.weight() } else { 0 };
     reports.iter().map(of_report).sum()
 }
-
-/// The maximum number of reports to process before the next check for input.
-const REPORTS_AT_ONCE: usize = 2_048;
 
 /// The number of waiting reports from which the monitor counts as behind.
 const GATHERED_MAX: usize = 64;

@@ -10,7 +10,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 
 use crate::tui::BACKLOG_MAX;
 use crate::tui::clusters::{drain, weight};
-use crate::tui::pacing::FRAME;
+use crate::tui::pacing::{FRAME, REPORTS_MAX};
 use epaxos_observe::control::backlog::Backlog;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
@@ -69,7 +69,7 @@ pub(crate) async fn watch(
             }
             () = tokio::time::sleep_until(wake_at.into()) => app.wake(start.elapsed()),
             report = reports.recv() => match report {
-                Some(report) => vec![ScreenEvent::Reports(drain(report, &mut reports))],
+                Some(report) => vec![ScreenEvent::Reports(drain(report, &mut reports, REPORTS_MAX))],
                 None => break,
             },
         };

@@ -11,7 +11,7 @@
 //!
 //! `input::Inputs` reads the terminal and separates user input from reports of the terminal.
 //! The monitor draws a frame only after a change, and regardless of the number of reports: at most 60
-//! times a second after an input, and else 10 to 25 times.
+//! times a second after an input, and else 5 to 25 times.
 //! [`canvas::Canvas`] keeps the terminal identical to the drawn frame.
 
 #![expect(clippy::disallowed_methods, reason = "the screen shows rates and elapsed time")]
@@ -48,7 +48,7 @@ use crate::tui::asciicast::Asciicast;
 use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
 use crate::tui::input::Inputs;
 use crate::tui::input::parser::TerminalInput;
-use crate::tui::pacing::Pacing;
+use crate::tui::pacing::{Pacing, REPORTS_MAX};
 use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
 use crate::tui::visit::{Visit, write_hand_in};
@@ -241,7 +241,8 @@ impl TerminalMonitor<'_> {
             let frame_at = pacing.frame_at;
             let frame_at =
                 if self.theme_is_guess { frame_at.max(background_deadline) } else { frame_at };
-            let wake_at = self.start + self.app.next_wake(pacing.usual);
+            let wake_at = self.start + self.app.next_wake(pacing.movement(now()));
+            let wake_at = pacing.wake_at.max(wake_at.into());
             let events = tokio::select! {
                 biased;
                 input = input.next() => {
@@ -267,24 +268,43 @@ impl TerminalMonitor<'_> {
                     pacing.on_frame(now());
                     continue;
                 }
-                () = tokio::time::sleep_until(wake_at.into()) => self.app.wake(self.start.elapsed()),
-                Some(reports) = OptionFuture::from(self.demo.as_mut().map(ClusterLink::next)) => {
+                () = tokio::time::sleep_until(wake_at) => self.app.wake(self.start.elapsed()),
+                Some(reports) = OptionFuture::from(self.demo.as_mut().map(|demo| demo.next(REPORTS_MAX))) => {
                     vec![ScreenEvent::DemoReports(reports)]
                 }
-                reports = self.link.next_from(pacing.reports_at) => {
+                reports = self.link.next_from(pacing.reports_at, pacing.reports_at_once) => {
                     pacing.on_reports(now(), reports.len());
                     log::log_turning_points(&reports);
                     vec![ScreenEvent::Reports(reports)]
                 }
                 // A job of the app has the lowest priority.
-                () = std::future::ready(()), if self.app.context().has_job() => vec![ScreenEvent::ContinueJob],
+                () = std::future::ready(()), if self.app.context().can_use_idle_time() => vec![ScreenEvent::ContinueJob],
             };
             for event in events {
-                if self.process(event, &mut drawn)?.is_break() {
+                if self.process_paced(event, &mut drawn, &mut pacing)?.is_break() {
                     return Ok(());
                 }
             }
         }
+    }
+
+    /// Like [`Self::process`], and tells the pacing how long it has taken.
+    fn process_paced(
+        &mut self,
+        event: ScreenEvent,
+        drawn: &mut Option<(u64, u64)>,
+        pacing: &mut Pacing,
+    ) -> io::Result<ControlFlow<()>> {
+        let began = tokio::time::Instant::now();
+        let is_tick = matches!(event, ScreenEvent::Tick(_));
+        let reports = if let ScreenEvent::Reports(reports) = &event { reports.len() } else { 0 };
+        let flow = self.process(event, drawn)?;
+        if is_tick {
+            pacing.on_woken(began, tokio::time::Instant::now());
+        } else if reports > 0 {
+            pacing.on_processed(reports, began.elapsed());
+        }
+        Ok(flow)
     }
 
     /// Gives an event to the app, and executes its effects. Forgets the version that is `drawn` if the

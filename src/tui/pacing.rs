@@ -10,12 +10,16 @@ use tokio::time::Instant;
 pub(super) struct Pacing {
     pub frame_at: Instant,
     pub reports_at: Instant,
+    /// The earliest time for the periodic work of the app.
+    pub wake_at: Instant,
+    /// How many reports the monitor processes before it looks for a key again.
+    pub reports_at_once: usize,
     last_input: Instant,
     /// When the count of the reports began, and their number since then.
     counted: (Instant, usize),
     busy_until: Instant,
     /// The time between two frames without an input, unless the cluster is busy.
-    pub usual: Duration,
+    usual: Duration,
 }
 
 impl Pacing {
@@ -23,6 +27,8 @@ impl Pacing {
         Self {
             frame_at: now,
             reports_at: now,
+            wake_at: now,
+            reports_at_once: REPORTS_MIN,
             last_input: now,
             counted: (now, 0),
             busy_until: now,
@@ -38,7 +44,7 @@ impl Pacing {
     /// Adapts the rate to the picture. Only movement needs many frames, and a slow machine affords fewer.
     pub(crate) fn adapt(&mut self, is_moving: bool, drawing_time: Duration) {
         self.usual =
-            if is_moving { (drawing_time * REST).clamp(MOVEMENT, BUSY_FRAME) } else { BUSY_FRAME };
+            if is_moving { (drawing_time * REST).clamp(MOVEMENT, TEXT_FRAME) } else { TEXT_FRAME };
     }
 
     pub(crate) fn on_frame(&mut self, now: Instant) {
@@ -52,6 +58,27 @@ impl Pacing {
             self.busy_until = now + SECOND;
         }
         self.reports_at = now + self.interval(now);
+    }
+
+    /// Lets a rest follow slow periodic work, such as a check. It would be due again at once, and no report be read.
+    pub(crate) fn on_woken(&mut self, began: Instant, now: Instant) {
+        if now - began > TEXT_FRAME {
+            self.wake_at = now + (now - began);
+        }
+    }
+
+    /// Adapts the number of reports to their cost, which depends on the build, the machine and the batches.
+    pub(crate) fn on_processed(&mut self, reports: usize, time: Duration) {
+        let each = time.as_nanos() / reports.max(1) as u128;
+        let affordable = usize::try_from(FRAME.as_nanos() / each.max(1)).unwrap_or(usize::MAX);
+        // A few cheap reports say little about the next ones.
+        self.reports_at_once =
+            affordable.clamp(REPORTS_MIN, 2 * self.reports_at_once).min(REPORTS_MAX);
+    }
+
+    /// Returns the time between two pictures of a movement.
+    pub(crate) fn movement(&self, now: Instant) -> Duration {
+        self.interval(now).max(self.usual)
     }
 
     fn interval(&self, now: Instant) -> Duration {
@@ -80,8 +107,15 @@ const MOVEMENT: Duration = Duration::from_millis(40);
 /// Nobody can follow single messages at this number of reports in a second.
 const BUSY_REPORTS: usize = 200;
 
-/// The time between two frames of such a cluster, and of text that changes without movement.
-const BUSY_FRAME: Duration = Duration::from_millis(100);
+/// The time between two frames of such a cluster.
+const BUSY_FRAME: Duration = Duration::from_millis(200);
+
+/// The time between two frames of text that changes without movement.
+const TEXT_FRAME: Duration = Duration::from_millis(100);
+
+/// The bounds of the number of reports between two looks for a key.
+const REPORTS_MIN: usize = 16;
+pub(super) const REPORTS_MAX: usize = 2_048;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -116,12 +150,35 @@ mod tests {
     }
 
     #[test]
+    fn the_reports_between_two_keys_take_about_a_frame() {
+        let mut pacing = Pacing::new(Instant::now());
+        for (micros_each, at_once) in
+            [(1, REPORTS_MAX), (100, 166), (50_000, REPORTS_MIN), (20, 833)]
+        {
+            for _ in 0..10 {
+                pacing.on_processed(50, Duration::from_micros(50 * micros_each));
+            }
+            assert_eq!(pacing.reports_at_once, at_once);
+        }
+    }
+
+    #[test]
+    fn only_slow_periodic_work_is_followed_by_a_rest() {
+        let start = Instant::now();
+        let mut pacing = Pacing::new(start);
+        pacing.on_woken(start, start + FRAME);
+        assert_eq!(pacing.wake_at, start);
+        pacing.on_woken(start, start + 2 * SECOND);
+        assert_eq!(pacing.wake_at, start + 4 * SECOND);
+    }
+
+    #[test]
     fn only_a_busy_cluster_gets_the_fewest_frames() {
         let mut now = Instant::now();
         let mut pacing = Pacing::new(now);
         for (reports, interval) in [(5, MOVEMENT), (40, BUSY_FRAME), (5, MOVEMENT)] {
             for _ in 0..30 {
-                now += BUSY_FRAME;
+                now += TEXT_FRAME;
                 pacing.on_reports(now, reports);
             }
             pacing.on_frame(now);

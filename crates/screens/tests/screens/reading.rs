@@ -111,7 +111,7 @@ fn decisions_while_paused_have_no_latency() {
     assert_eq!(row(&user, "answer latency"), "│answer latency 3 commands -");
     assert_eq!(row(&user, "execute latency"), "│execute latency 3 commands -");
     let mut cluster = ScriptedCluster::slow(Duration::from_millis(2));
-    cluster.run(&["put x 1", "settle", "pause", "put x 2", "step all", "run"]);
+    cluster.run(&["put x 1", "settle", "pause", "put x 2", "step all", "run", "settle"]);
     let mut user = User::with(cluster, (120, 40));
     user.press("4 Tab f");
     assert_eq!(row(&user, "commit latency"), "│commit latency 2 commands 4.0ms");

@@ -85,8 +85,13 @@ pub(crate) fn pick_message(cx: &mut Context, id: MessageId) {
 /// Requests the prediction for the selected message or timer, unless it is known or pending.
 /// A lesson does not reveal its next step.
 pub(crate) fn request_preview(cx: &mut Context) {
-    let is_predictable = !cx.view().config.external;
-    let Some(next) = cx.selection.input.filter(|_| is_predictable) else { return };
+    // In a running cluster, the first message changes all the time, and each prediction copies a replica.
+    let is_shown =
+        cx.selection.focused.previews || cx.selection.event.is_some() || cx.stands_still();
+    if cx.view().config.external || !is_shown {
+        return;
+    }
+    let Some(next) = cx.selection.input else { return };
     let receiver = match next {
         PendingInput::Deliver(id) => cx.view().in_flight.get(id).map(|flight| flight.envelope.to),
         PendingInput::Wake(replica) => Some(replica),

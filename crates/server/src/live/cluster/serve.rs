@@ -118,6 +118,9 @@ fn serve<S: Serving>(
         match next_input(&mut cluster, &mut requests, &service, idle_since) {
             Next::Report(Some(report)) => {
                 cluster.receive(report);
+                if !service.is_busy() {
+                    gather_reports(&cluster);
+                }
                 for _ in 0..MAX_REPORTS {
                     match cluster.inbox.try_recv() {
                         Ok(report) => cluster.receive(report),
@@ -188,6 +191,13 @@ fn next_input<S: Serving>(
     })
 }
 
+/// Under a load, waits a moment for more reports. To wake up for each one costs as much as to process it.
+fn gather_reports(cluster: &LiveCluster) {
+    if let Some(due) = cluster.load_deadline() {
+        thread::sleep(due.saturating_duration_since(Instant::now()).min(GATHER_MAX));
+    }
+}
+
 async fn wait_for(deadline: Option<Instant>) {
     match deadline {
         Some(due) => sleep_until(due).await,
@@ -211,3 +221,5 @@ const STALE_STOP_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The maximum number of reports that the loop processes before it checks for requests.
 const MAX_REPORTS: usize = 1_024;
+
+const GATHER_MAX: Duration = Duration::from_millis(10);
