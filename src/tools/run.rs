@@ -123,6 +123,10 @@ pub fn run<W: Write>(
             break;
         }
         let output = session.perform(cluster, command);
+        // The signal is the cause, and has its own exit status.
+        if output.is_err() && is_interrupted() {
+            break;
+        }
         let output = output.map_err(|reason| RunError::Command { line: *line, reason })?;
         let mut printer = lock(printer);
         printer.output(*line, &output);

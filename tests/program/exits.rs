@@ -108,6 +108,24 @@ fn an_interrupted_script_leaves_complete_files() {
     }
 }
 
+#[test]
+fn an_interrupted_burst_does_not_send_its_rest() {
+    let files = Files::new();
+    let [script, metrics] =
+        ["script", "metrics"].map(|name| files.path(name).display().to_string());
+    fs::write(&script, "burst 100000\n").unwrap();
+    let process = Process::program(&["run", &script, "--replicas", "3", "--metrics", &metrics]);
+    wait_briefly("the burst has begun", || process.stdout().contains("executed").then_some(()));
+    process.signal(Signal::TERM);
+    let (exit, _, stderr) = process.end();
+    assert_eq!(in_shell(exit), Some(143), "{stderr}");
+    assert!(!stderr.contains("line 1"), "{stderr}");
+    let metrics: Value = serde_json::from_str(&files.read("metrics")).expect("an object");
+    assert!(metrics["total"]["proposals"].as_u64().unwrap() < 5_000, "{metrics}");
+    let open = stderr.split_whitespace().find_map(|word| word.parse::<u64>().ok());
+    assert!(open.is_none_or(|open| open < 1_000), "{stderr}");
+}
+
 /// If the signal arrives before the program handles signals, the program has not overwritten any
 /// file. If it arrives later, all files are complete.
 #[test]

@@ -98,6 +98,9 @@ pub enum ControlError {
     /// The cluster does not implement [`set_load`](crate::control::cluster::Cluster::set_load).
     #[error("this cluster cannot run a load; use burst")]
     NoLoad,
+    /// A signal has come, or the monitor has left.
+    #[error("the run has ended")]
+    Ended,
     /// The cluster does not implement [`change_members`](crate::control::cluster::Cluster::change_members).
     #[error("these replicas are another implementation, whose members cannot change")]
     FixedMembers,

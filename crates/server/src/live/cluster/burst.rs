@@ -40,6 +40,10 @@ impl LiveCluster {
         }
         let end = Instant::now() + SLICE;
         while let Some((at, operation)) = writes.next() {
+            // No wait would last, so all the rest would be sent at once.
+            if self.subscribers.has_ended() {
+                return Err(ControlError::Ended);
+            }
             self.replicas.check_access(at)?;
             let is_paused = self.effective_conditions().paused;
             if is_paused {

@@ -43,6 +43,11 @@ impl LiveSubscribers {
         }
     }
 
+    /// Returns whether [`Self::disconnected`] completes at once.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.is_disconnected() || self.ended.is_cancelled()
+    }
+
     /// Returns whether the monitor has disconnected. Its reports are then irrelevant.
     pub(crate) fn is_disconnected(&self) -> bool {
         self.reports.as_ref().is_some_and(mpsc::UnboundedSender::is_closed)
