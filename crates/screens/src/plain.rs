@@ -27,11 +27,13 @@ use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
 use crate::model::wins::Wins;
 use crate::plain::course::{Told, steps};
-use crate::plain::turn::{Turn, Wait, describe_open};
+use crate::plain::turn::{Turn, Wait, check_room, describe_open};
+use epaxos_core::script::command::ScriptCommand;
 use epaxos_observe::control::free_run::FREE_RUN_MAX;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::network::query::Query;
+use epaxos_observe::text::abridge::abridged;
 use epaxos_observe::view::View;
 
 /// A monitor without a screen. Its front end passes lines and reports, and then takes the lines to print and
@@ -229,6 +231,7 @@ impl PlainMonitor {
     }
 
     fn complain(&mut self, kind: &str, text: &str) {
+        let text = abridged(text.to_owned());
         if !self.is_pipe() {
             self.said.push(format!("{kind}: {text}"));
         } else if self.stage == Stage::Reading && self.line > 0 {
@@ -369,6 +372,9 @@ impl PlainMonitor {
             _ => {}
         }
         self.monitor.check_line(&line, cx.front_end().performs(&line.action))?;
+        if line.action.script().is_some_and(ScriptCommand::proposes) {
+            check_room(cx.timeline.shown())?;
+        }
         let first = cx.view().log.len();
         let takes_steps = line.action.script().is_some()
             || line.action.changes_cluster()

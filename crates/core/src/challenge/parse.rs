@@ -9,6 +9,7 @@ use crate::lesson::{Lesson, LessonError, LessonStep};
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::timeline::goal::Goal;
 use epaxos_analysis::explain::question::Question;
+use epaxos_observe::text::nearest::is_near;
 use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::terms::id::ReplicaId;
 
@@ -218,7 +219,7 @@ fn warnings(lines: &[&str]) -> Vec<LessonError> {
 fn intended_form(text: &str, is_before_start: bool) -> Option<String> {
     let (first, terms) =
         text.trim_start_matches("- ").split_once([' ', '\t', ':']).unwrap_or_default();
-    if strsim::damerau_levenshtein(&first.to_lowercase(), "find") <= 1
+    if is_near(&first.to_lowercase(), "find", 1)
         && (Goal::parse(terms).is_ok_and(|goal| goal.texts().next().is_none())
             || is_before_start && terms.contains('='))
     {

@@ -3,6 +3,7 @@
 use crate::lesson::LessonError;
 use crate::lesson::expectation::Expectation;
 use crate::script::command::ScriptCommand;
+use epaxos_observe::text::nearest::is_near;
 
 /// Returns a warning about a line that the parser takes for prose.
 pub(super) fn near_miss(text: &str) -> Option<String> {
@@ -37,13 +38,13 @@ pub(crate) fn typed_arrows(text: &str) -> impl Iterator<Item = LessonError> {
 fn is_like_expectation(text: &str) -> bool {
     let end = text.find([' ', '\t', ':']).unwrap_or(text.len());
     let (first, rest) = text.split_at(end);
-    let distance = strsim::damerau_levenshtein(&first.to_lowercase(), "expect");
+    let first = first.to_lowercase();
     let claim = rest.trim_start_matches([' ', '\t', ':']);
     // The source may be capitalized too, or lack the space after its colon.
     let tidied = claim.split_once(':').map(|(of, text)| format!("{}: {text}", of.trim()));
     let parses = |claim: &str| Expectation::parse(0, claim).is_ok();
     let has_claim = || tidied.is_some_and(|claim| parses(&claim) || parses(&claim.to_lowercase()));
-    distance <= 2 && has_claim() || distance == 0 && rest.starts_with(':')
+    is_near(&first, "expect", 2) && has_claim() || first == "expect" && rest.starts_with(':')
 }
 
 /// Returns the name of the setting that a line resembles: a name and one word.
@@ -61,7 +62,7 @@ pub(crate) fn resembled_setting<'a>(
     // The name may be an item of a list, or bold.
     let name = name.trim_matches(|sign: char| !sign.is_alphabetic()).to_lowercase();
     let name = name.replace([' ', '_'], "-");
-    let known = names.iter().find(|known| strsim::damerau_levenshtein(known, &name) <= 1)?;
+    let known = names.iter().find(|known| is_near(&name, known, 1))?;
     Some((known, value.trim_start_matches('*').trim()))
 }
 

@@ -3,9 +3,14 @@
 //! A line that is valid word for word has no other meaning. If it probably has a slip, it is refused, with the line
 //! that means its text. Only an invalid line is repaired, and only if the repair has one reading.
 
+use epaxos_observe::text::abridge::abridged;
+
 mod doubts;
 mod guesses;
 mod signs;
+/// A name is far shorter, but a repair may split a word such as `put(x,1)`.
+const FIRST_WORD_MAX: usize = 500;
+
 #[cfg(test)]
 mod tests;
 
@@ -35,7 +40,7 @@ impl ScriptCommand {
     /// Parses one line. Returns `None` for an empty line or a comment, which starts with `#`.
     pub fn parse(line: &str) -> Result<Option<ScriptCommand>, ParseError> {
         match TypedLine::parse(line)? {
-            Some(TypedLine { warning: Some(doubt), .. }) => Err(ParseError(doubt)),
+            Some(TypedLine { warning: Some(doubt), .. }) => Err(ParseError(abridged(doubt))),
             typed => Ok(typed.map(|typed| typed.command)),
         }
     }
@@ -49,6 +54,11 @@ impl ScriptCommand {
 impl TypedLine {
     /// Parses one line. Returns `None` for an empty line or a comment, which starts with `#`.
     pub(crate) fn parse(line: &str) -> Result<Option<Self>, ParseError> {
+        Self::with_repairs(line).map_err(|ParseError(sentence)| ParseError(abridged(sentence)))
+    }
+
+    fn with_repairs(line: &str) -> Result<Option<Self>, ParseError> {
+        check_first_word(line).map_err(ParseError)?;
         let mut line = line.trim().to_owned();
         let mut parsed = Self::word_for_word(&line);
         for repair in
@@ -79,6 +89,18 @@ impl TypedLine {
         };
         Ok(Some(Self { command, warning }))
     }
+}
+
+/// Refuses a line that begins with a huge word, which each attempt to make sense of it would read again.
+pub fn check_first_word(line: &str) -> Result<(), String> {
+    let line = line.trim_start();
+    let is_of_word = |letter: &char| !letter.is_whitespace() && *letter != '#';
+    if line.chars().take_while(is_of_word).nth(FIRST_WORD_MAX).is_none() {
+        return Ok(());
+    }
+    let start: String = line.chars().take(20).collect();
+    let start = start.escape_debug();
+    Err(format!("unknown command '{start}…': it has over {FIRST_WORD_MAX} characters"))
 }
 
 /// Returns the error for a word that is no command, with the command that it may mean.

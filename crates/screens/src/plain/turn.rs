@@ -98,6 +98,23 @@ fn expects_answers(Observed { proposals, view, .. }: &Observed, overdue: u64, wa
     })
 }
 
+/// Refuses a proposal if too many wait for a majority. No line waits for them, and the replicas repeat the messages of
+/// each, so every further line would take longer.
+pub(super) fn check_room(Observed { proposals, view, .. }: &Observed) -> Result<(), String> {
+    let waiting = proposals.open().len();
+    if waiting < STALLED_MAX || view.conditions.paused {
+        return Ok(());
+    }
+    let can_commit = reach::with_majority(view);
+    let stalled = proposals.open().filter(|(_, proposal)| !can_commit.contains(proposal.leader));
+    if stalled.count() < STALLED_MAX {
+        return Ok(());
+    }
+    Err(format!(
+        "{STALLED_MAX} proposals wait for a majority, which is the limit; restart or heal first"
+    ))
+}
+
 /// Names the oldest proposal without an answer, with the reason, and counts the others.
 pub(super) fn describe_open(Observed { proposals, view, .. }: &Observed) -> Option<String> {
     let (request, Proposal { operation, .. }) =
@@ -122,3 +139,6 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The most to which slow motion stretches a wait.
 const PATIENCE_MAX: Duration = Duration::from_mins(1);
+
+/// The most proposals whose leaders reach no majority.
+const STALLED_MAX: usize = 500;

@@ -111,8 +111,11 @@ fn nearest_name(word: &str) -> Option<String> {
     }
     let others = known.iter().map(String::as_str).filter(|known| !word.starts_with(known));
     let names = GOAL_WORDS.into_iter().chain(others);
+    // The comparison takes long for a long word.
+    let length = word.chars().count();
+    let names = names.filter(|name| length <= name.len() + MISSPELT_MAX);
     let (distance, name) = names.map(|name| (strsim::levenshtein(word, name), name)).min()?;
-    let is_near = (1..=MISSPELT_MAX).contains(&distance) && 2 * distance < word.chars().count();
+    let is_near = (1..=MISSPELT_MAX).contains(&distance) && 2 * distance < length;
     is_near.then(|| name.to_owned())
 }
 

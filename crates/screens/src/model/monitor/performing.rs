@@ -31,10 +31,12 @@ use crate::model::monitor::runs::quit;
 use crate::model::monitor::runs::request_demo;
 use crate::model::monitor::runs::reset;
 use epaxos_analysis::export::space_time::DiagramPart;
+use epaxos_core::script::typed::check_first_word;
 
 impl Monitor {
     /// Parses a line. A term of the glossary explains itself.
     pub(crate) fn parse(&self, text: &str) -> Result<Option<Line>, String> {
+        check_first_word(text)?;
         let line = Line::parse(text).or_else(|error| {
             let words = line::without_comment(without_sign(text));
             match Row::named("glossary") {
