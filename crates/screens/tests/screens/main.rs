@@ -25,6 +25,7 @@ mod graph;
 mod graph_picture;
 mod graph_search;
 mod graph_selection;
+mod growth;
 mod guesses;
 mod header;
 mod help;
