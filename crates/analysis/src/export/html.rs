@@ -80,7 +80,7 @@ fn run(name: &str, view: &View, focus: EntryId) -> String {
         steps = replayed_steps(&mut data, view, focus, end);
         0..end
     };
-    let lanes = Value::from_iter(view.ids().map(|at| text::lane(view, at)));
+    let lanes: Value = view.ids().map(|at| text::lane(view, at)).collect();
     let messages = Value::from(data.messages(view, shown));
     let texts = Value::from(data.into_texts());
     // As values, the steps would take ten times the memory.

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::log::Log;
@@ -16,6 +17,13 @@ impl RunTree {
         !self.checkpoints.has_diverged
             && reached + DISTANCE + STEPS_AT_ONCE <= self.main().len()
             && self.check_reproducible().is_ok()
+    }
+
+    /// Keeps a copy of a cluster that replays the run itself, if it is at the right distance from the end.
+    pub(super) fn offer_follower(&mut self, cluster: &SimulatedCluster) {
+        if cluster.view().log.len() + DISTANCE == self.main().len() {
+            self.checkpoints.follower = Some(Arc::new(cluster.clone()));
+        }
     }
 
     /// Replays a few more steps of the run itself, if it needs that. `live` is the log of its cluster.

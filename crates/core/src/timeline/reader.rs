@@ -197,6 +197,7 @@ impl Recorded {
         let impossible = |at, reason| Difference::Impossible { at, reason };
         let mut cluster = self.run_tree.start();
         for (at, expected) in (0..).zip(&self.digests) {
+            self.run_tree.offer_follower(&cluster);
             let replayed = self.run_tree.replay_step(BranchId::MAIN, at, &mut cluster);
             let difference = match (replayed, cluster.view().log.get(at)) {
                 (Ok(()), _) if !self.has_comparable_digests => continue,

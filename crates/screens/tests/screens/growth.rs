@@ -13,7 +13,9 @@ use epaxos_core::Cluster;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::branch_format::recording;
 use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::search::ScheduleSearch;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_observe::events::cluster_event::ClusterConfig;
@@ -131,11 +133,23 @@ fn a_repetition_compares_the_first_states_ever_fewer_later_ones_and_the_last_one
 }
 
 #[test]
+fn a_recording_opens_with_one_replay() {
+    let cluster = cluster_after("burst 150; settle");
+    let mut tree = RunTree::new(cluster.view().config.clone());
+    tree.record_steps(BranchId::MAIN, &cluster.view().log);
+    let text = recording(&tree, BranchId::MAIN).unwrap();
+    let mut opened = OpenedRun::replay("run", text, u64::MAX).unwrap().recorded.run_tree;
+    assert_eq!(opened.distance(BranchId::MAIN, u64::MAX), 1_000);
+    let end = opened.at(BranchId::MAIN, u64::MAX).unwrap();
+    assert!(end.view().log.iter().eq(cluster.view().log.iter()));
+}
+
+#[test]
 fn a_huge_word_gets_a_short_refusal_without_a_search_for_its_meaning() {
     let word = "x".repeat(1_000_000);
     let mut lines = Lines::new(FrontEnd::Pipe);
-    let work = measure(|| _ = lines.enter(&word));
-    assert!(work.bytes_total < 100_000, "{work:?}");
+    let cost = measure(|| _ = lines.enter(&word));
+    assert!(cost.bytes_total < 100_000, "{cost:?}");
     let refusal = format!("unknown command '{}…': it has over 500 characters", &word[..20]);
     assert_eq!(lines.complaints(), [format!("Error: line 1: {refusal}")]);
     assert_eq!(ScriptCommand::parse(&word).unwrap_err().to_string(), refusal);
