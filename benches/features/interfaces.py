@@ -230,6 +230,8 @@ class Page(Monitor):
         self.visitor = Visitor(build.site)
         self.visitor.use(DESKTOP)
         self.visitor.open("#replicas=5")
+        # The page alone begins in slow motion.
+        self.visitor.enter("slow off")
         children = psutil.Process(self.visitor.browser.service.process.pid).children(recursive=True)
         self.renderers = [child for child in children if "--type=renderer" in " ".join(child.cmdline())]
 

@@ -51,8 +51,12 @@ def puts(visit: Visit) -> list[str]:
     return [f"put k{visit.random.randrange(20)} {value}" for value in range(visit.size)]
 
 
+def write(monitor: Monitor, visit: Visit) -> Cost:
+    return use(monitor, [*bursts(visit), "settle", "put last 1"], "put last 1 = ")
+
+
 def after_writes(monitor: Monitor, visit: Visit) -> Costs:
-    yield "the writes", use(monitor, [*bursts(visit), "settle", "put last 1"], "put last 1 = ")
+    yield "the writes", write(monitor, visit)
     yield "why", use(monitor, [f"why R1.{visit.size // 10}"], "Why ")
     views = ["clients", "graph", "metrics", "logs", "trace"]
     if not isinstance(monitor, Pipe):
@@ -80,7 +84,8 @@ def after_writes(monitor: Monitor, visit: Visit) -> Costs:
 
 
 def search(monitor: Monitor, visit: Visit) -> Costs:
-    use(monitor, [*bursts(visit), "settle", "pause", "put x 1 @R0", "put x 2 @R4", "put x 3 @R2"])
+    write(monitor, visit)
+    use(monitor, ["pause", "put x 1 @R0", "put x 2 @R4", "put x 3 @R2"])
     yield "find", use(monitor, ["find path=slow"], "found in")
 
 

@@ -25,15 +25,16 @@ pub use crate::export::text::escape;
 pub fn page(title: &str, runs: &[(&str, &View)], focus: EntryId, lesson: &Value) -> String {
     let removed = runs.iter().find_map(|(_, view)| RemovedRule::of(view.config.options.rules));
     let warning = removed.map(|removed| format!(" (RULE OFF: {removed})")).unwrap_or_default();
-    let runs: Vec<_> = runs.iter().map(|(name, view)| run(name, view, focus)).collect();
-    let data = format!("{{\"lesson\":{lesson},\"runs\":[{}]}}", runs.join(","));
-    // Keys and values come from clients. Without this sign, they cannot end the element.
-    let data = shown::lines(&data).replace('<', "\\u003c");
-    let body = format!(
-        "{}<script type=\"application/json\" id=\"data\">{data}</script>\n<script>\n{}</script>",
-        include_str!("../../assets/web/run.html"),
-        include_str!("../../assets/web/run.js"),
-    );
+    let mut body = include_str!("../../assets/web/run.html").to_owned();
+    body.push_str("<script type=\"application/json\" id=\"data\">");
+    push_json(&mut body, &format!("{{\"lesson\":{lesson},\"runs\":["));
+    for (index, (name, view)) in runs.iter().enumerate() {
+        body.push_str(if index == 0 { "" } else { "," });
+        push_run(&mut body, name, view, focus);
+    }
+    body.push_str("]}</script>\n<script>\n");
+    body.push_str(include_str!("../../assets/web/run.js"));
+    body.push_str("</script>");
     document(&format!("{title}{warning}"), &body)
 }
 
@@ -54,18 +55,29 @@ pub fn opening() -> &'static str {
     template.split_once("{title}").map_or(template, |(before, _)| before)
 }
 
-/// Returns a run as JSON.
-fn run(name: &str, view: &View, focus: EntryId) -> String {
+/// Appends a part of the data.
+fn push_json(body: &mut String, json: &str) {
+    // Keys and values come from clients. Without this sign, they cannot end the element.
+    body.push_str(&shown::lines(json).replace('<', "\\u003c"));
+}
+
+/// Appends a run. Each step becomes text at once: as values, the steps would take ten times the memory.
+fn push_run(body: &mut String, name: &str, view: &View, focus: EntryId) {
     let mut data = PageData::default();
     let mut notes = Vec::from_iter(text::skipped(view));
-    let steps: Vec<String>;
+    body.push_str("{\"steps\":[");
+    let mut separator = "";
+    let mut push_step = |step: String| {
+        body.push_str(std::mem::replace(&mut separator, ","));
+        push_json(body, &step);
+    };
     let shown = if let Some(forgotten) = text::forgotten(view) {
         notes.push(format!("{forgotten}; the tables show the end of the run"));
         view.ids().for_each(|at| data.update_replica(view, at));
         data.update_graph(view);
-        let last = view.log.iter().rev().take(TAIL_STEPS).rev();
-        steps = last.map(|entry| data.step(view, entry.id)).collect();
-        view.log.len() - steps.len() as u64..view.log.len()
+        let first = view.log.len().saturating_sub(TAIL_STEPS).max(view.log.truncated());
+        (first..view.log.len()).for_each(|id| push_step(data.step(view, id)));
+        first..view.log.len()
     } else {
         let end = view.log.len().min(STEPS_MAX);
         if end < view.log.len() {
@@ -77,29 +89,32 @@ fn run(name: &str, view: &View, focus: EntryId) -> String {
                  every {GRAPH_EVERY} steps, and the answers are those at the execution"
             ));
         }
-        steps = replayed_steps(&mut data, view, focus, end);
+        replay_steps(&mut data, view, focus, end, push_step);
         0..end
     };
-    let lanes: Value = view.ids().map(|at| text::lane(view, at)).collect();
-    let messages = Value::from(data.messages(view, shown));
-    let texts = Value::from(data.into_texts());
-    // As values, the steps would take ten times the memory.
-    let steps = steps.join(",");
+    body.push(']');
     let fields = [
-        ("name", json!(name).to_string()),
-        ("lanes", lanes.to_string()),
-        ("notes", json!(notes).to_string()),
-        ("texts", texts.to_string()),
-        ("steps", format!("[{steps}]")),
-        ("messages", messages.to_string()),
+        ("name", json!(name)),
+        ("lanes", view.ids().map(|at| text::lane(view, at)).collect()),
+        ("notes", notes.into()),
+        ("messages", data.messages(view, shown).into()),
+        ("texts", data.into_texts().into()),
     ];
-    format!("{{{}}}", fields.map(|(name, value)| format!("\"{name}\":{value}")).join(","))
+    for (name, value) in fields {
+        push_json(body, &format!(",\"{name}\":{value}"));
+    }
+    body.push('}');
 }
 
-/// Returns the steps before `end`, each with what it has changed.
-fn replayed_steps(data: &mut PageData, view: &View, focus: EntryId, end: EntryId) -> Vec<String> {
+/// Passes on the steps before `end`, each with what it has changed.
+fn replay_steps(
+    data: &mut PageData,
+    view: &View,
+    focus: EntryId,
+    end: EntryId,
+    mut push_step: impl FnMut(String),
+) {
     let mut past = View::new(view.config.clone());
-    let mut steps = Vec::new();
     for entry in view.log.iter().take_while(|entry| entry.id < end) {
         let at = entry.step.replica;
         let executed = past.replicas.get(at.index()).map_or(0, ReplicaView::executed_total);
@@ -115,9 +130,8 @@ fn replayed_steps(data: &mut PageData, view: &View, focus: EntryId, end: EntryId
         if entry.id + 1 == end {
             data.answer_the_rest(&past);
         }
-        steps.push(data.step(&past, entry.id));
+        push_step(data.step(&past, entry.id));
     }
-    steps
 }
 
 /// Applies an entry of `view` to an earlier view, under the network conditions of its time.
@@ -145,7 +159,7 @@ fn replay(past: &mut View, view: &View, entry: &Entry) {
 const STEPS_MAX: u64 = 20_000;
 
 /// The same if the start of the run is no longer known.
-const TAIL_STEPS: usize = 1_000;
+const TAIL_STEPS: u64 = 1_000;
 
 /// The longest run that has full detail throughout, in steps.
 const FULL_RUN_MAX: u64 = 2_000;
