@@ -107,7 +107,7 @@ impl PageData {
         let entry = view.log.get(id).expect("the view has the entry");
         let lines = TraceLine::of(entry, 0);
         let mut trace: Vec<_> =
-            lines.iter().take(LINES_MAX).map(|it| one_line(&format!("{it:#}"), 200)).collect();
+            lines.iter().take(LINES_MAX).map(|line| one_line(&format!("{line:#}"), 200)).collect();
         trace.extend(
             (lines.len() > LINES_MAX).then(|| format!("and {} more", lines.len() - LINES_MAX)),
         );
@@ -267,7 +267,7 @@ impl PageData {
             let clauses = answer.clauses.iter().map(|clause| &clause.text);
             std::iter::once(&answer.question)
                 .chain(clauses)
-                .map(|it| self.text(it))
+                .map(|text| self.text(text))
                 .collect::<Value>()
         });
         let answers = answers.collect();
@@ -287,24 +287,31 @@ impl PageData {
                 .map(|id| self.text(&id.to_string()))
                 .collect()
         };
-        let components =
-            graph.components.iter().map(|it| it.members.iter().map(&mut node).collect::<Value>());
+        let components = graph
+            .components
+            .iter()
+            .map(|component| component.members.iter().map(&mut node).collect::<Value>());
         let components = components.collect();
         self.set("g".to_owned(), components);
-        let causes = graph.components.iter().flat_map(|it| &it.members).map(|id| -> Value {
-            let cause = graph.causes(*id);
-            edges.get(id).into_iter().flatten().map(|to| self.text(&cause(*to))).collect()
-        });
+        let causes =
+            graph.components.iter().flat_map(|component| &component.members).map(|id| -> Value {
+                let cause = graph.causes(*id);
+                edges.get(id).into_iter().flatten().map(|to| self.text(&cause(*to))).collect()
+            });
         let causes = causes.collect();
         self.set("c".to_owned(), causes);
-        let frames =
-            graph.components.iter().map(|it| (it.size > 1).then(|| self.text(&it.caption())));
+        let frames = graph
+            .components
+            .iter()
+            .map(|component| (component.size > 1).then(|| self.text(&component.caption())));
         let frames = frames.collect();
         self.set("f".to_owned(), frames);
-        let first = graph.components.first().map_or(view.epoch_number(), |it| it.epoch);
+        let first =
+            graph.components.first().map_or(view.epoch_number(), |component| component.epoch);
         let shown = (first + 1).min(view.epoch_number())..=view.epoch_number();
-        let starts = view.epochs().filter(|it| shown.contains(&it.number)).map(|epoch| {
-            let before = graph.components.partition_point(|it| it.epoch < epoch.number);
+        let starts = view.epochs().filter(|epoch| shown.contains(&epoch.number)).map(|epoch| {
+            let before =
+                graph.components.partition_point(|component| component.epoch < epoch.number);
             json!([before, self.text(&epoch_start(epoch))])
         });
         let starts = starts.collect();
