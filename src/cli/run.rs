@@ -74,6 +74,7 @@ pub(crate) fn run(
     let result = result.map(|mut session| {
         if is_lasting {
             session.await_answers(&mut cluster, ANSWER_TIMEOUT);
+            cluster.await_reports_of_answers();
         }
         session.into_unanswered(&mut cluster)
     });

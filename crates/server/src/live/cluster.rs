@@ -344,6 +344,12 @@ impl LiveCluster {
             }
         }
     }
+
+    /// Waits for the steps that have sent the answers so far. From another process, they arrive on
+    /// another connection, and a trace that ends before them would lack its answers.
+    pub fn await_reports_of_answers(&mut self) {
+        self.wait_until(RESPONSE_TIMEOUT, |cluster| cluster.quiescence.are_answers_reported());
+    }
 }
 
 impl Cluster for LiveCluster {

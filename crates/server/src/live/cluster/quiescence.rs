@@ -19,7 +19,7 @@ use epaxos_protocol::terms::quorum::ReplicaSet;
 pub(super) struct Quiescence {
     /// Our proposals that no replica has processed yet.
     unprocessed: BTreeSet<RequestId>,
-    /// Our proposals whose answer has overtaken the report of their step, each with its replica. A
+    /// Our proposals whose answer has overtaken the report of the step that sent it, each with its replica. A
     /// replica in another process sends them on different connections.
     unreported: BTreeMap<RequestId, ReplicaId>,
     /// The replicas whose steps do not arrive at present.
@@ -60,7 +60,6 @@ impl Quiescence {
             StepInput::Propose(commands) => {
                 for command in commands {
                     self.unprocessed.remove(&command.request);
-                    self.unreported.remove(&command.request);
                 }
             }
             StepInput::Crash | StepInput::Panic(_) | StepInput::Wipe(_) => {
@@ -86,6 +85,7 @@ impl Quiescence {
         }
         for effect in &step.effects {
             if let Effect::Reply(reply) = effect {
+                self.unreported.remove(&reply.command.request);
                 self.record_reply(&reply.command.request);
             }
         }
@@ -126,14 +126,23 @@ impl Quiescence {
     /// overtake each other.
     pub(crate) fn record_answer(&mut self, answer: &ProposalResult) -> u64 {
         let at = self.open.remove(&answer.request);
-        if self.unprocessed.remove(&answer.request) {
-            if answer.result.is_err() {
-                self.rejected.insert(answer.request.clone());
-            } else if let Some(at) = at.filter(|at| !self.unobserved.contains(*at)) {
-                self.unreported.insert(answer.request.clone(), at);
-            }
+        let position = self.answered.remove(&answer.request);
+        if self.unprocessed.remove(&answer.request) && answer.result.is_err() {
+            self.rejected.insert(answer.request.clone());
         }
-        self.answered.remove(&answer.request).unwrap_or(self.answers)
+        // An error may come from the connection, and a replica that skips steps reports no reply.
+        if answer.result.is_ok()
+            && position.is_none()
+            && let Some(at) = at.filter(|at| !self.unobserved.contains(*at))
+        {
+            self.unreported.insert(answer.request.clone(), at);
+        }
+        position.unwrap_or(self.answers)
+    }
+
+    /// Returns whether each answer that has arrived is also in the reported steps.
+    pub(crate) fn are_answers_reported(&self) -> bool {
+        self.unreported.is_empty()
     }
 
     /// Returns the number of our proposals that no replica has processed yet.
@@ -194,6 +203,19 @@ mod tests {
         quiescence.record(&ClusterEvent::Step(step.into()));
     }
 
+    fn note_reply(quiescence: &mut Quiescence, replica: ReplicaId, command: Command) {
+        let reply = epaxos_protocol::Reply {
+            command,
+            outcome: Outcome::Written,
+            commit_latency: None,
+            execute_latency: None,
+            path: None,
+        };
+        let effects = vec![Effect::Reply(reply)];
+        let step = Step { replica, now: Time(0), input: StepInput::Wake, effects, timer: None };
+        quiescence.record(&ClusterEvent::Step(step.into()));
+    }
+
     #[test]
     fn an_answer_that_overtakes_its_step_waits_for_it_unless_steps_are_skipped() {
         let (mut quiescence, replica) = (Quiescence::default(), ReplicaId(1));
@@ -211,7 +233,9 @@ mod tests {
         };
         assert!(!overtake(&mut quiescence));
         let command = Command { request: request.clone(), operation: Operation::delete("x") };
-        note(&mut quiescence, 1, StepInput::Propose(vec![command]));
+        note(&mut quiescence, 1, StepInput::Propose(vec![command.clone()]));
+        assert!(!is_done(&quiescence), "a later step has sent the answer");
+        note_reply(&mut quiescence, replica, command);
         assert!(is_done(&quiescence) && !overtake(&mut quiescence));
         quiescence.record(&ClusterEvent::Throttled { replica, skipped: 1 });
         assert!(is_done(&quiescence) && overtake(&mut quiescence));
