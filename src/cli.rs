@@ -42,6 +42,7 @@ mod rerun;
 mod resources;
 mod resume;
 mod run;
+mod short_help;
 pub mod simulate;
 mod status;
 mod terminal;
@@ -57,6 +58,7 @@ use crate::cli::cluster_options::{cluster_size, read_topology};
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::output::{is_closed_pipe, print};
+use crate::cli::short_help::with_short_help;
 use crate::tools::simulate::SimulationSearch;
 use epaxos_core::sim::plan::DiskModel;
 use epaxos_files::streams;
@@ -67,7 +69,7 @@ use epaxos_protocol::rules::Rules;
 pub fn main() -> ExitCode {
     epaxos_server::version::set(env!("PROGRAM_VERSION"));
     let words: Vec<_> = std::env::args_os().collect();
-    let command = || with_audiences(Arguments::command());
+    let command = || with_audiences(with_short_help(Arguments::command()));
     let matches = command().try_get_matches_from(&words);
     let matches =
         matches.unwrap_or_else(|error| asked_help::checked(error, &command(), &words).exit());

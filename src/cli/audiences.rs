@@ -1,4 +1,4 @@
-//! The list of commands in `--help`, by audience. clap has headings only for options.
+//! The list of commands in the help, by audience. clap has headings only for options.
 
 use std::fmt::Write;
 
@@ -18,10 +18,14 @@ pub(crate) fn with_audiences(program: Command) -> Command {
         }
         writeln!(list, "{styled}").expect("infallible");
     }
-    let template = format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}\n{{all-args}}{{after-help}}"
-    );
+    let mut names = format!("{heading}Commands:{heading:#}");
+    for (audience, commands) in AUDIENCES {
+        write!(names, "\n  {audience:15}{}", commands.join(" ")).expect("infallible");
+    }
+    let template =
+        "{about-with-newline}\n{usage-heading} {usage}\n\n{before-help}{all-args}{after-help}";
     let usage = "epaxos-tui [OPTIONS]\n       epaxos-tui <COMMAND>";
+    let program = program.before_help(names).before_long_help(list.trim_end().to_owned());
     program.mut_subcommands(|it| it.hide(true)).override_usage(usage).help_template(template)
 }
 
@@ -51,7 +55,7 @@ const AUDIENCES: [(&str, &[&str]); 5] = [
             "restore",
         ],
     ),
-    ("For researchers and implementers", &["check", "sim", "bench", "order"]),
+    ("For research", &["check", "sim", "bench", "order"]),
     ("For all users", &["install-assets", "completions", "help"]),
 ];
 

@@ -122,12 +122,13 @@ fn run_exports_every_format() {
 
 #[test]
 fn help_groups_the_commands_by_audience() {
-    for word in ["--help", "-h", "help"] {
+    for word in ["--help", "help"] {
         let help = String::from_utf8(program().arg(word).output().unwrap().stdout).unwrap();
         assert_eq!(help.matches("Commands:").count(), 1, "{help}");
         assert!(help.contains("Commands:\n For learners\n  learn "), "{help}");
         assert!(help.contains("\n For operators\n  replica "), "{help}");
     }
+    program().arg("-h").assert().success().stdout(contains("For teachers   film grade\n"));
 }
 
 #[test]
