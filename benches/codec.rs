@@ -1,4 +1,4 @@
-//! Cost of encoding and decoding messages (`docs/performance.md`).
+//! Cost of encoding and decoding messages (`docs/reference/performance.md`).
 //!
 //! `cargo bench --bench codec` prints the time and the throughput for a PreAccept and a Commit,
 //! with one command and with a hundred.

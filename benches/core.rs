@@ -1,6 +1,6 @@
 //! Throughput of one replica out of five without a network: proposals, PreAccepts, replies and
 //! commits, for single commands and batches of a hundred, with and without events for the monitor
-//! (`docs/performance.md`).
+//! (`docs/reference/performance.md`).
 //!
 //! `cargo bench --bench core` prints, for each stage of an instance, the time of one replica for a
 //! thousand commands and the commands per second. The commands write 10,000 keys. The replicas take

@@ -1,6 +1,6 @@
 //! Time to order committed instances, for logs with simple and with difficult dependencies, and the
 //! time of petgraph to find the strongly connected components of the same graphs
-//! (`docs/performance.md`).
+//! (`docs/reference/performance.md`).
 //!
 //! `cargo bench --bench execution` prints a table; `-- random` prints only the lines of that shape.
 //! Criterion would repeat long measurements too often: each figure is the minimum of three runs, or

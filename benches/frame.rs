@@ -1,5 +1,5 @@
 //! Cost of a frame on every screen at 120x40, after short and long runs. It must not grow with the
-//! length of the run (`docs/performance.md`).
+//! length of the run (`docs/reference/performance.md`).
 //!
 //! `cargo bench --bench frame` prints, for each screen, the time to draw a frame after 500
 //! instances and after 110,000 instances (more than a million steps), and the time to process one

@@ -1,4 +1,4 @@
-//! Cost of looking up the conflicts of a command and recording the command (`docs/performance.md`).
+//! Cost of looking up the conflicts of a command and recording the command (`docs/reference/performance.md`).
 //!
 //! `cargo bench --bench index` prints the time for one write at an acceptor, including the lookup
 //! of the key's number. Five replicas have written 1, 1,000 or 1,000,000 keys before.

@@ -1,5 +1,5 @@
 //! Cost of a jump to any step of a run of 10,000 steps with a hundred branches, and of a new branch
-//! (`docs/performance.md`).
+//! (`docs/reference/performance.md`).
 //!
 //! Run it with `cargo bench --bench jump`.
 

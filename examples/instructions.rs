@@ -1,6 +1,6 @@
 //! Fixed amounts of work, for which `.ci/instructions` counts the instructions. The count depends
 //! only on the code and the compiler, not on the machine, so it reveals regressions that measured
-//! times would hide (`docs/testing.md`).
+//! times would hide (`docs/internals/testing.md`).
 //!
 //! `instructions NAME COUNT` runs one kind of work. The difference between two runs with different
 //! counts excludes the setup. Without arguments, the program lists the names, each with two counts.

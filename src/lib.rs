@@ -9,7 +9,7 @@
 
 #![warn(unreachable_pub)]
 
-// The public modules serve the program and its tests. `docs/ARCHITECTURE.md` follows one command through the packages.
+// The public modules serve the program and its tests. `docs/internals/architecture.md` follows one command through the packages.
 
 // `cli` is the command line, and `tui` runs the screens in a terminal.
 pub mod cli;

@@ -60,7 +60,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: epaxos, instance: r0}
             exp_annotations:
-              summary: A membership change holds all commands back at r0. epaxos-tui members shows who is missing.
+              summary: A membership change defers all commands at r0. epaxos-tui members shows who is missing.
       - eval_time: 1m
         alertname: EpaxosDiskHangs
         exp_alerts:
@@ -107,7 +107,7 @@ tests:
         alertname: EpaxosReplicaDown
         exp_alerts:
           - exp_labels: {severity: warning, job: kubernetes-pods, namespace: a, pod: epaxos-2, instance: a-2}
-            exp_annotations: {summary: a-2 does not answer. Start it with its data folder.}
+            exp_annotations: {summary: a-2 does not answer. Start it with its data directory.}
       - eval_time: 13m
         alertname: EpaxosReplicaMissing
         exp_alerts:
@@ -194,7 +194,7 @@ tests:
         alertname: EpaxosReplicaDown
         exp_alerts:
           - exp_labels: {severity: warning, job: epaxos, instance: r2}
-            exp_annotations: {summary: r2 does not answer. Start it with its data folder.}
+            exp_annotations: {summary: r2 does not answer. Start it with its data directory.}
       - eval_time: 9m
         alertname: EpaxosNoMajority
         exp_alerts:

@@ -27,7 +27,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer. Start it with its data folder."
+          summary: "{{ $labels.instance }} does not answer. Start it with its data directory."
       - alert: EpaxosReplicaMissing
         # With service discovery, a replica that has vanished has no series `up` either.
         expr: max by (job, namespace) (epaxos_cluster_replicas) - count by (job, namespace) (epaxos:up) > 0
@@ -84,7 +84,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            A membership change holds all commands back at {{ $labels.instance }}. epaxos-tui members shows who
+            A membership change defers all commands at {{ $labels.instance }}. epaxos-tui members shows who
             is missing.
       - alert: EpaxosCertificateExpires
         expr: (epaxos_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400

@@ -21,7 +21,7 @@ type SiteBar = (&'static str, RGBColor, fn(&SiteResult) -> Option<f64>);
 const SITE_BARS: [SiteBar; 4] = [
     ("measured median", MEASURED, |site| site.commit_p50_ms),
     ("published", RGBColor(230, 159, 0), |site| site.published_p50_ms),
-    ("closed form, fast path", RGBColor(150, 150, 150), |site| Some(site.closed_form_ms)),
+    ("lower bound, fast path", RGBColor(150, 150, 150), |site| Some(site.closed_form_ms)),
     ("measured p99", RGBColor(86, 180, 233), |site| site.commit_p99_ms),
 ];
 const MEASURED: RGBColor = RGBColor(0, 114, 178);

@@ -315,7 +315,7 @@ pub(crate) fn held_note(share: f64) -> String {
     if share > 0.0 {
         let percent = (100.0 * share).max(0.1);
         format!(
-            "{percent:.1} % of the commands were held back (--hold-after); only the time to execute includes that\n"
+            "{percent:.1} % of the commands were deferred (--hold-after); only the time to execute includes that\n"
         )
     } else {
         String::new()

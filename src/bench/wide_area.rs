@@ -147,8 +147,8 @@ impl WideAreaReport {
         };
         let leader = self.sites.iter().min_by(by_time).map_or("", |site| &site.site);
         let mut out = format!(
-            "{:width$} commit  commit execute execute    fast   closed published  one leader\n\
-             {:width$}    p50     p99     p50     p99    path     form       p50 {:>11}\n",
+            "{:width$} commit  commit execute execute    fast    lower published  one leader\n\
+             {:width$}    p50     p99     p50     p99    path    bound       p50 {:>11}\n",
             "ms",
             "site",
             format!("in {leader}"),

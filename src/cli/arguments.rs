@@ -123,7 +123,8 @@ pub(crate) enum CliCommand {
     ///
     /// The replicas must not run. The command changes no file.
     Data {
-        /// Folder that a replica received with --data, or the folder of one replica in it
+        /// Directory that a replica received with --data, or the directory of one replica in it
+        #[arg(value_name = "DIR", value_hint = ValueHint::DirPath)]
         folder: PathBuf,
         /// Print one JSON object per replica
         #[arg(long)]
@@ -455,8 +456,8 @@ pub(crate) struct ClusterArguments {
     /// Start with all messages held and all clocks stopped
     #[arg(long, help_heading = "Cluster")]
     pub paused: bool,
-    /// Store the state of all replicas in FOLDER, and continue from it
-    #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath, help_heading = "Cluster")]
+    /// Store the state of all replicas in DIR, and continue from it
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = "Cluster")]
     pub data: Option<PathBuf>,
     /// The behaviour of every replica.
     #[command(flatten)]
@@ -508,7 +509,7 @@ Examples:
   epaxos-tui check history.edn --plot history.svg
   epaxos-tui check jepsen.log --initial 0
 
-Exit status: 0 if all properties hold, 1 after a violation or if the trace is unreadable, 3 if a
+Exit status: 0 if all properties are satisfied, 1 after a violation or if the trace is unreadable, 3 if a
 property is undecided, as in a trace that lacks steps.";
 
 const FILM_EXAMPLES: &str = "\

@@ -339,4 +339,4 @@ const SINGLE_ACCEPTOR: &str =
 
 /// The remark below rows in which the leaders have held commands back.
 const HELD: &str =
-    "\nLeaders held some commands back, and batched them (--hold-after). That saves messages.\n";
+    "\nLeaders deferred some commands, and batched them (--hold-after). That saves messages.\n";

@@ -142,7 +142,7 @@ fn check_files(
     if creates_authority && has_authority {
         return Err(anyhow!(
             "{} already contains a certificate authority; issue more certificates with --client \
-             NAME or --id ID, renew the existing ones with --renew, or choose another folder",
+             NAME or --id ID, renew the existing ones with --renew, or choose another directory",
             folder.display()
         ));
     }

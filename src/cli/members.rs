@@ -62,7 +62,7 @@ fn listing(survey: &Survey, is_json: bool) -> anyhow::Result<String> {
             "reason": reason,
         });
         objects.push(format!("{object}\n"));
-        let name = joined.map_or("founder".to_owned(), |it| format!("{:.4}", it.to_string()));
+        let name = joined.map_or("initial".to_owned(), |it| format!("{:.4}", it.to_string()));
         rows.push([
             id.to_string(),
             member.endpoint,

@@ -139,7 +139,7 @@ fn with_way_back(id: ReplicaId, error: StartError, has_default_folder: bool) -> 
             if matches!(it.cause, Missing(_) | Part(_) | Lost { .. } | Journal(_)) =>
         {
             anyhow!(
-                "{error}. To replace {id}, start it with --join and an empty folder, and run 'epaxos-tui members \
+                "{error}. To replace {id}, start it with --join and an empty directory, and run 'epaxos-tui members \
              replace {id}'"
             )
         }

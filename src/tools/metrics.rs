@@ -7,7 +7,7 @@ use epaxos_observe::view::View;
 use epaxos_protocol::replica::ReplyOn;
 use epaxos_protocol::terms::id::ReplicaId;
 
-/// Returns the counters of every replica and their sum. The names are stable; `docs/trace.md` lists
+/// Returns the counters of every replica and their sum. The names are stable; `docs/reference/metrics.md` lists
 /// them.
 pub fn to_json(view: &View) -> Value {
     let replicas: Vec<_> =

@@ -286,7 +286,7 @@ impl Failure {
     /// Names the conditions that [`Plan::scriptable`] takes from the plan.
     fn unscriptable_conditions(&self) -> Vec<&'static str> {
         let conditions = [
-            (self.plan.unattended, "unattended replicas"),
+            (self.plan.unattended, "replicas in server mode"),
             (self.plan.disks != DiskModel::Immediate, "late writes"),
             (self.plan.anonymous, "anonymous clients"),
             (self.plan.sweeps, "sweeps"),

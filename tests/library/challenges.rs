@@ -212,7 +212,7 @@ fn a_shared_run_counts_only_with_the_start_the_rules_and_allowed_moves() {
     let lenient = start(&text.replace("moves: deliver", "moves: deliver, drop"));
     let dropped = played(lenient, "deliver from=R2 to=R1; drop to=R0; step all").unwrap();
     assert_eq!(verdict(dropped), Err("move 2 is not allowed".to_owned()));
-    let short = "after 1 move, \"put x 1 commits on the slow path\" does not hold";
+    let short = "after 1 move, \"put x 1 commits on the slow path\" is not met";
     assert_eq!(verdict(played(own.clone(), "step").unwrap()), Err(short.to_owned()));
 }
 
@@ -272,7 +272,7 @@ fn an_error_in_a_challenge_names_its_line_and_its_cause() {
         ("why: R0.0 path", "rule-off: no-union", "the solution wins with the real rule too"),
         ("why: R0.0 path", "why: R9.0", "line 8: "),
         ("why: R0.0 path", "find path=fast", "line 8: this line must follow one that begins"),
-        ("=committed", "=pre-accepted", "line 12: the goal holds at the start"),
+        ("=committed", "=pre-accepted", "line 12: the goal is met at the start"),
         ("  find phase(R0.0)=committed", "", "line 12: no expect or find follows this goal"),
         ("  find phase(R0.0)=committed", "expect said: ok", "line 13: moves print nothing"),
         ("  find kind=PreAccept", "violation: all", "line 16: unknown property \"all\""),
@@ -293,7 +293,7 @@ fn an_error_in_a_challenge_names_its_line_and_its_cause() {
 
 #[test]
 fn the_documented_example_is_correct() {
-    let document = documents::read("challenges.md");
+    let document = documents::read("teach/write-a-challenge.md");
     let [example] = &documents::blocks(&document, "challenge")[..] else { panic!("one example") };
     let moves = Challenge::parse(example).unwrap().check().unwrap();
     assert!(document.contains(&format!("mine.challenge: the solution wins in {moves} moves")));

@@ -1,9 +1,8 @@
 //! Compares the documents with the program: examples must be correct, and links must have a target.
 //!
-//! With `UPDATE_GOLDENFILES=1`, the test replaces the answers in the examples of `docs/script.md`.
+//! With `UPDATE_GOLDENFILES=1`, the test replaces the answers in the examples of `docs/reference/script.md`.
 //! Read the difference afterwards.
 
-use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -45,7 +44,7 @@ fn replay(example: &str) -> String {
 
 #[test]
 fn every_command_has_a_section_with_an_example() {
-    let document = documents::read("script.md");
+    let document = documents::read("reference/script.md");
     for (name, _) in ScriptCommand::list() {
         let section = documents::section(&document, &format!("### `{name}`"));
         let examples = documents::blocks(section, "session");
@@ -59,7 +58,7 @@ fn every_command_has_a_section_with_an_example() {
 
 #[test]
 fn examples_of_commands_are_correct() {
-    let mut document = documents::read("script.md");
+    let mut document = documents::read("reference/script.md");
     for example in documents::blocks(&document.clone(), "session") {
         if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
             document = document.replace(example, &replay(example));
@@ -67,7 +66,7 @@ fn examples_of_commands_are_correct() {
             assert_eq!(replay(example), example);
         }
     }
-    documents::write("script.md", &document);
+    documents::write("reference/script.md", &document);
 }
 
 #[test]
@@ -79,7 +78,10 @@ fn refused_commands_give_a_reason() {
 #[test]
 fn a_misspelled_line_causes_the_documented_error() {
     let error = Script::parse("put x 1\n# then\nsettel\n").unwrap_err();
-    assert_eq!(documents::blocks(&documents::read("script.md"), "refused"), [error.to_string()]);
+    assert_eq!(
+        documents::blocks(&documents::read("reference/script.md"), "refused"),
+        [error.to_string()]
+    );
 }
 
 /// Transcripts in the documents must occur in the scenarios, line for line.
@@ -92,7 +94,7 @@ fn quoted_transcripts_occur_in_the_scenarios() {
             scenarios.push_str(&fs::read_to_string(file.unwrap().path()).unwrap());
         }
     }
-    for name in ["protocol.md", "testing.md"] {
+    for name in ["internals/protocol.md", "internals/testing.md"] {
         let document = documents::read(name);
         let quoted = documents::blocks(&document, "transcript");
         assert!(!quoted.is_empty());
@@ -121,12 +123,21 @@ fn the_demonstration_script_matches_its_scenario() {
     assert!(demonstration.iter().map(|(_, command)| command).eq(&scenario));
 }
 
+/// Returns the Markdown files in a folder.
+fn pages_in(folder: &Path) -> Vec<PathBuf> {
+    let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    files.filter(|file| file.extension() == Some("md".as_ref())).collect()
+}
+
+/// The folders of `docs`.
+const FOLDERS: [&str; 5] = ["learn", "teach", "operate", "reference", "internals"];
+
 /// Returns the Markdown files at the top and in `docs/`.
 fn pages() -> impl Iterator<Item = PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let entries = [root.to_owned(), root.join("docs")].map(|it| fs::read_dir(it).unwrap());
-    let files = entries.into_iter().flatten().map(|it| it.unwrap().path());
-    files.filter(|it| it.extension() == Some("md".as_ref()))
+    let docs = root.join("docs");
+    let folders = FOLDERS.map(|folder| docs.join(folder));
+    [root.to_owned(), docs].into_iter().chain(folders).flat_map(|folder| pages_in(&folder))
 }
 
 /// Each link between files must name an existing file and, if it names a heading, an existing
@@ -163,38 +174,7 @@ fn anchor(heading: &str) -> String {
     kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
-/// Returns `docs/glossary.md`. The signs of a pane make sense only beside it, so the monitor explains them.
-fn glossary() -> String {
-    // Panes show these words, but they belong to the protocol too.
-    let shared = ["seq", "deps", "component"];
-    let terms = glossary::terms()
-        .filter(|entry| entry.panes().next().is_none() || shared.contains(&entry.term));
-    let entries: String =
-        terms.map(|term| wrapped(&format!("* `{}`: {}", term.term, term.meaning))).collect();
-    format!(
-        "# Glossary\n\nIn the monitor, `:glossary WORD` explains a word.\n\n## The protocol\n\n{entries}\n\
-         ## The screen\n\n`K` explains the signs of the focused pane. \
-         [`glossary.txt`](../crates/screens/assets/glossary.txt) has all of them.\n",
-    )
-}
-
 const COLUMNS: usize = 120;
-
-/// Breaks an item of a list into lines.
-fn wrapped(item: &str) -> String {
-    let mut lines = vec![String::new()];
-    for word in item.split(' ') {
-        let last = lines.last_mut().expect("a line");
-        // A sign at the start of a line could begin another list.
-        let may_begin = word.starts_with(char::is_alphabetic);
-        if may_begin && last.chars().count() + word.chars().count() > COLUMNS - 16 {
-            lines.push(format!("  {word} "));
-        } else {
-            write!(last, "{word} ").expect("infallible");
-        }
-    }
-    lines.iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
-}
 
 /// Tables, code and lines with a link may be longer.
 #[test]
@@ -211,28 +191,42 @@ fn prose_is_wrapped() {
 #[test]
 fn the_index_names_every_page() {
     let index = documents::read("README.md");
-    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs")).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
-        assert!(name == "README.md" || index.contains(&format!("]({name})")), "{name} is missing");
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
+    assert_eq!(fs::read_dir(&docs).unwrap().count(), FOLDERS.len() + 1, "a page has no folder");
+    for page in FOLDERS.iter().flat_map(|folder| pages_in(&docs.join(folder))) {
+        let name = page.strip_prefix(&docs).unwrap().display();
+        assert!(index.contains(&format!("]({name})")), "{name} is missing");
     }
 }
 
 #[test]
-fn the_glossary_has_the_terms_of_the_protocol() {
-    if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
-        documents::write("glossary.md", &glossary());
+fn guides_are_short() {
+    for guide in documents::guides() {
+        let words = documents::read(&guide).split_whitespace().count();
+        assert!(words <= 1_500, "{guide} has {words} words");
     }
-    assert_eq!(documents::read("glossary.md"), glossary());
 }
 
-/// The page sets a term in italics where it defines it.
+/// A comment that names a page must follow it to its new place.
+#[test]
+fn comments_name_existing_pages() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let code: String = packages().iter().map(|folder| sources(&root.join(folder))).collect();
+    let pages: Vec<_> = code.split('`').filter(|text| text.starts_with("docs/")).collect();
+    assert!(pages.len() > 20);
+    for page in pages {
+        assert!(root.join(page).exists(), "{page} does not exist");
+    }
+}
+
+/// These pages set a term in italics where they define it.
 #[test]
 fn the_glossary_finds_each_term_that_the_protocol_defines() {
-    let page = documents::read("protocol.md");
-    let (_, rules) = page.split_once("\n## Model\n").unwrap();
+    let pages = ["protocol", "liveness", "clients", "log-and-snapshots"];
+    let rules = pages.map(|page| documents::read(&format!("internals/{page}.md"))).concat();
     let rules = rules.replace("**", "").replace("\\*", "").replace("\n* ", "\n");
     let terms: Vec<_> = rules.split('*').skip(1).step_by(2).collect();
-    assert!(terms.contains(&"patience") && terms.len() > 30, "{terms:?}");
+    assert!(terms.contains(&"takeover timeout") && terms.len() > 30, "{terms:?}");
     for term in terms {
         let entries = glossary::find(term).unwrap();
         let singular = term.trim_end_matches('s');
@@ -243,13 +237,13 @@ fn the_glossary_finds_each_term_that_the_protocol_defines() {
 
 /// Other pages state the present.
 #[test]
-fn only_the_page_on_stability_names_releases() {
-    let stability = documents::read("stability.md");
-    let rows = documents::rows(documents::section(&stability, "### Older releases"));
+fn only_the_pages_on_upgrades_and_formats_name_releases() {
+    let upgrade = documents::read("operate/upgrade.md");
+    let rows = documents::rows(documents::section(&upgrade, "## Older releases"));
     let releases: Vec<_> = rows.iter().flat_map(|row| row[0].split(", ")).collect();
     assert!(releases.len() >= 8);
-    for path in pages().filter(|it| !it.ends_with("stability.md") && !it.ends_with("CHANGELOG.md"))
-    {
+    let exempt = ["upgrade.md", "formats.md", "CHANGELOG.md"];
+    for path in pages().filter(|path| !exempt.iter().any(|name| path.ends_with(name))) {
         let text = fs::read_to_string(&path).unwrap();
         for release in &releases {
             assert!(!text.contains(release), "{} names {release}", path.display());
@@ -263,13 +257,13 @@ fn lists_are_complete() {
     let first_cells = |document: &str| -> Vec<String> {
         documents::rows(document).into_iter().map(|row| row[0].clone()).collect()
     };
-    let testing = first_cells(&documents::read("testing.md"));
+    let testing = first_cells(&documents::read("internals/testing.md"));
     for property in Property::ALL {
         assert!(testing.iter().any(|cell| cell == property.name()), "testing.md lacks {property}");
     }
-    let script = documents::read("script.md");
+    let script = documents::read("reference/script.md");
     let kinds = script.split("\n\n").find(|it| it.contains("`PreAcceptReply`")).expect("a list");
-    let protocol = first_cells(&documents::read("protocol.md"));
+    let protocol = first_cells(&documents::read("internals/protocol.md"));
     for kind in MessageKind::ALL.map(MessageKind::name) {
         assert!(kinds.contains(&format!("`{kind}`")), "script.md lacks {kind}");
         assert!(protocol.iter().any(|cell| cell == kind), "protocol.md lacks {kind}");
@@ -277,10 +271,10 @@ fn lists_are_complete() {
     for rule in Rule::ALL.map(Rule::name) {
         assert!(protocol.iter().any(|cell| cell == rule), "protocol.md lacks rule {rule}");
     }
-    let monitor = documents::read("monitor.md");
+    let screens = documents::read("learn/screens.md");
     for (screen, number) in Screen::TABS.into_iter().chain([Screen::Lesson]).zip(1..) {
         let heading = format!("\n### {number} {}\n", screen.name());
-        assert!(monitor.contains(&heading), "monitor.md lacks {heading}");
+        assert!(screens.contains(&heading), "screens.md lacks {heading}");
     }
 }
 
@@ -314,7 +308,8 @@ fn each_mutation_describes_its_bug() {
 fn troubleshooting_quotes_real_messages() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let code: String = packages().iter().map(|folder| sources(&root.join(folder))).collect();
-    let page = documents::read("troubleshooting.md");
+    let page =
+        ["learn/troubleshooting.md", "operate/troubleshooting.md"].map(documents::read).concat();
     let symptoms = page.lines().filter_map(|row| row.split('|').nth(1));
     let messages: Vec<_> = symptoms.flat_map(|cell| cell.split('`').skip(1).step_by(2)).collect();
     assert!(messages.len() > 30);
@@ -363,14 +358,14 @@ fn documented_keys_are_bound() {
         .flat_map(|context| keys.of(context))
         .flat_map(|binding| binding.keys.iter().map(ToString::to_string))
         .collect();
-    let monitor = documents::read("monitor.md");
-    let tables = monitor.split("\n| Key | Effect |\n").skip(1);
+    let guides = ["learn/prompt.md", "learn/step-and-break.md"].map(documents::read).concat();
+    let tables = guides.split("\n| Key | Effect |\n").skip(1);
     let rows = tables.flat_map(|table| table.lines().take_while(|line| line.starts_with('|')));
     for cell in rows.skip(1).filter_map(|row| row.split('|').nth(1)) {
         for key in cell.split('`').skip(1).step_by(2) {
             assert!(
                 bound.iter().any(|own| own == key) || edits_the_line(key),
-                "monitor.md names the key {key}"
+                "a guide names the key {key}"
             );
         }
     }
@@ -411,9 +406,21 @@ fn the_film_matches_its_script() {
     let recorded: u128 = seconds.map(|time| time.as_millis().div_ceil(200)).sum();
     let shown = script.lines().filter(|line| line.starts_with("show ")).count();
     assert_eq!((frames - shown) as u128, recorded);
+    assert!(film.len() < 1_000_000, "{} bytes", film.len());
     let text: String = picture.descendants().filter_map(|node| node.text()).collect();
     let expected = script.lines().filter_map(|line| line.strip_prefix("wait "));
     for word in expected.flat_map(|line| line.split(' ')) {
         assert!(text.contains(word), "{word} is missing in the film");
+    }
+}
+
+#[test]
+fn the_guide_says_what_to_do_about_each_alert() {
+    let guide = documents::read("operate/monitoring.md");
+    let rules = include_str!("../../assets/deploy/alerts.yaml").lines();
+    let alerts: Vec<_> = rules.filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
+    assert_eq!(alerts.len(), guide.matches("`Epaxos").count());
+    for alert in alerts {
+        assert!(guide.contains(&format!("`{alert}`")), "{alert} is missing");
     }
 }

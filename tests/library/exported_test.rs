@@ -27,7 +27,7 @@ const END: [&str; 9] = [
     "R2 x = 2",
 ];
 
-/// The recording: see docs/recording.md.
+/// The recording: see docs/reference/formats.md.
 const RECORDING: &str = r#"{"epaxos_recording":1,"replicas":3,"thrifty":true,"batch":false,"reply_on":"execute","seed":0,"fast_path_us":50000,"resend_us":300000,"resend_max_us":5000000,"recover_us":3000000,"gossip_every":2000,"retain":1024,"max_lag":500000,"gossip_bytes":4194304,"retain_bytes":4194304,"max_lag_bytes":134217728,"ask_us":300000,"safe_forgetting":true}
 {"n":0,"t_us":0,"replica":"R0","event":"propose","commands":[{"client":"script","number":1,"op":"put","key":"x","value":"0"}],"digest":"419844401acf4525"}
 {"n":1,"t_us":0,"replica":"R2","event":"propose","commands":[{"client":"script","number":2,"op":"put","key":"x","value":"2"}],"digest":"e6308cefcf50b91c"}

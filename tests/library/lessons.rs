@@ -76,6 +76,27 @@ fn a_saved_answer_outlasts_a_change_of_its_reason() {
 }
 
 #[test]
+fn stored_lessons_and_answers_may_say_hold_for_have_and_defer() {
+    let lesson = |name| {
+        let source = BUILT_IN.iter().find(|source| source.name == name).unwrap();
+        source.text
+    };
+    for (name, present, former) in [
+        ("fast-path", "} have the proposal", "} hold the proposal"),
+        ("fast-path", "R4 had R4's proposal", "R4 held R4's proposal"),
+        ("hot-key", "R0 defers put", "R0 holds back put"),
+        ("lost-disk", "defers get x until", "holds get x back until"),
+    ] {
+        assert!(lesson(name).contains(present), "{present}");
+        let stored = lesson(name).replace(present, former);
+        assert_eq!(check(&stored).err(), None, "{former}");
+    }
+    let lesson =
+        Lesson::parse("# T\n## S\nText.\n? Which?\n- no\n+ it defers them\n= So.").unwrap();
+    assert_eq!(lesson.saved_choice(0, 1, Some("it holds them back")), Some(1));
+}
+
+#[test]
 #[ignore = "long"]
 fn long_web_lessons_name_no_keys_or_screens_of_the_monitor() {
     for source in BUILT_IN {
@@ -205,7 +226,7 @@ fn a_small_lesson_is_parsed_correctly() {
     let report = lesson.check().expect("the lesson is correct");
     assert_eq!(
         report.to_string(),
-        "2 steps, 4 commands, 1 expectation, 1 question (1 answered by the run): all expectations hold"
+        "2 steps, 4 commands, 1 expectation, 1 question (1 answered by the run): all expectations are met"
     );
 }
 
@@ -290,7 +311,7 @@ fn an_invalid_lesson_is_rejected_with_its_line() {
 /// The example in the documentation is a correct lesson.
 #[test]
 fn the_documented_example_is_correct() {
-    let document = documents::read("lessons.md");
+    let document = documents::read("teach/write-a-lesson.md");
     let examples = documents::blocks(&document, "lesson");
     let [example] = examples.as_slice() else { panic!("{} examples", examples.len()) };
     let report = check(example).unwrap_or_else(|error| panic!("{error}\n{example}"));

@@ -8,6 +8,7 @@ mod checker;
 mod counts;
 mod cycles;
 mod documents;
+mod documents_generated;
 mod export;
 mod exported_test;
 mod fuzzing;

@@ -1,4 +1,20 @@
 //! The tests detect each deliberate protocol bug of [`mutations`].
+//!
+//! Some bugs need a large cluster. With three replicas, no validation rejects a proposal, and the first vote completes
+//! a majority. `small-fast-quorum` needs seven, since a majority of three or five is a fast quorum. Three mutations
+//! need server mode, and `unattended.rs` detects them: two break a sweep between its slices, and one applies rule D6
+//! among five replicas.
+//!
+//! These mutations survive the deterministic simulation:
+//!
+//! * `count-twice`, `no-late-conflicts` and `forget-replaced-proposals` do harm too rarely. `forget-keys-early` and
+//!   `bare-proposals` only cost the fast path. Scenarios detect these five.
+//! * `withhold-quietly` needs two lost disks, and has a scene in `crates/server/tests/world/failover.rs`: a replica
+//!   abstains from a recovery, and does not point out the instance.
+//! * `noops-do-not-interfere` is harmless here. The TLA+ model of `EPaxos*` finds conflicts only among the last
+//!   recorded payloads. A no-op may replace a command that is still chosen in the end, so there it must interfere with
+//!   everything. Our conflict index also keeps the leader's proposal, so the quorum intersection reports the conflict
+//!   anyway.
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -94,7 +110,7 @@ const DETECTED_WITH_DISKS: &[(Rules, usize, u64, &str)] = &[
     (mutations::SAME_NAME, 3, 6, "node"),
 ];
 
-/// Harmless mutations. `docs/testing.md` explains why.
+/// Harmless mutations. The top of this file explains why.
 const HARMLESS: &[Rules] = &[mutations::NOOPS_DO_NOT_INTERFERE];
 
 /// Mutations that fewer than one in 20,000 random runs detect. A scenario detects each of them.

@@ -285,7 +285,7 @@ fn a_message_without_its_send_event_is_rejected() {
 /// The documented error messages match the program, except for line numbers.
 #[test]
 fn documented_errors_match_the_program() {
-    let document = documents::read("trace.md");
+    let document = documents::read("reference/checking.md");
     let section = documents::section(&document, "## Checking a trace");
     let documented = documents::blocks(section, "refused")[0].lines();
     let documented: Vec<_> =

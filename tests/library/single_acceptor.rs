@@ -1,4 +1,10 @@
 //! The option `single_acceptor` is safe, and needs both of its rules.
+//!
+//! It hides no mutation that 10,000 runs of three replicas detect:
+//!
+//! ```text
+//! .ci/optimized test --test library option_hides -- --ignored
+//! ```
 
 use std::io::Write;
 

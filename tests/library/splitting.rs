@@ -363,5 +363,5 @@ fn why_names_a_part_that_is_held_back() {
     assert_eq!(sites.request(0, &puts("x a"), Grouping::Independent), 1);
     let answer = sites.why(0, HOLD_AFTER.get());
     assert!(answer.contains("R0 received R0.12 (put a 1) and put x 1 at one "), "{answer}");
-    assert!(answer.contains("R0 holds put x 1 back, because R0.0, "), "{answer}");
+    assert!(answer.contains("R0 defers put x 1, because R0.0, "), "{answer}");
 }

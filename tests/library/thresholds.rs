@@ -138,7 +138,6 @@ fn every_limit_of_the_log_is_often_low_and_often_the_default() {
     }
 }
 
-/// `docs/testing.md` states these shares.
 #[test]
 fn runs_have_disks_rounds_and_unwatched_replicas() {
     let count = |has: fn(&Plan) -> bool| plans().filter(has).count();

@@ -1,4 +1,4 @@
-//! Compares the trace and the metrics with `docs/trace.md`. The tests read the tables and examples
+//! Compares the trace and the metrics with `docs/reference/trace.md`. The tests read the tables and examples
 //! from the document, so it always matches the program.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -308,7 +308,7 @@ fn fields(text: &str) -> Vec<Field> {
 
 /// Returns the documented events with all their fields, including the common ones.
 fn documented() -> BTreeMap<String, Vec<Field>> {
-    let document = documents::read("trace.md");
+    let document = documents::read("reference/trace.md");
     let common = documents::section(&document, "## The trace as JSON");
     let events = documents::section(&document, "## Events");
     let mut documented = BTreeMap::new();
@@ -405,7 +405,7 @@ fn every_line_has_the_documented_fields() {
 /// `check` uses the documented schema.
 #[test]
 fn the_schema_matches_the_document() {
-    let document = documents::read("trace.md");
+    let document = documents::read("reference/trace.md");
     let mut documented = documented();
     for (name, heading) in [("output", "### Output of commands"), ("end", "### End of the trace")] {
         documented.insert(name.to_owned(), fields(documents::section(&document, heading)));
@@ -426,7 +426,7 @@ fn lines_are_numbered_without_gaps() {
 
 #[test]
 fn documented_examples_occur_in_real_traces() {
-    let document = documents::read("trace.md");
+    let document = documents::read("reference/trace.md");
     let events = documents::section(&document, "## Events");
     let lines = lines();
     let text: BTreeSet<_> = lines.iter().map(ToString::to_string).collect();
@@ -462,7 +462,7 @@ fn a_command_without_effect_is_marked() {
 
 #[test]
 fn output_lines_have_the_documented_fields() {
-    let document = documents::read("trace.md");
+    let document = documents::read("reference/trace.md");
     let script = Script::parse(SCRIPT).unwrap();
     let mut out = Vec::new();
     let mut printer = Mutex::new(run::TracePrinter::new(&mut out, true, REPLICAS));
@@ -494,7 +494,7 @@ fn counter_fields(document: &str, counter: &str) -> Vec<Vec<String>> {
     let table = |heading| documents::rows(documents::section(document, heading));
     let first_cells = |text| documents::rows(text).into_iter().map(|row| row[0].clone());
     let number = |name| vec![name, "number".to_owned()];
-    let protocol = documents::read("protocol.md");
+    let protocol = documents::read("internals/protocol.md");
     match counter {
         "counters" => table("### Counters"),
         "histogram" => table("### Histogram"),
@@ -532,10 +532,10 @@ fn check_metrics(document: &str, object: &Value, counter: &str, skip: Option<&st
 
 #[test]
 fn metrics_have_the_documented_fields() {
-    let document = documents::read("trace.md");
+    let document = documents::read("reference/metrics.md");
     let cluster = run_documented_script();
     let json = metrics::to_json(cluster.view());
-    let section = documents::section(&document, "## Metrics");
+    let section = documents::section(&document, "## Counters in JSON");
     let (top, _) = section.split_once("\n### ").unwrap();
     let rows = documents::rows(top);
     let names = |prefix: &str| {
@@ -568,7 +568,7 @@ fn metrics_have_the_documented_fields() {
 
 #[test]
 fn the_documented_order_is_correct() {
-    let document = documents::read("trace.md");
+    let document = documents::read("reference/checking.md");
     let block = |language| documents::blocks(&document, language)[0];
     let log = order::parse(block("log")).unwrap();
     let order = order::order(&log);

@@ -80,7 +80,7 @@ fn long_a_failure_is_shrunk_and_says_that_a_script_cannot_show_it() {
     assert_eq!(failure.shrunken.finding.as_ref().unwrap().property, "visibility");
     let script = failure.script();
     assert!(
-        script.contains("# The run has unattended replicas, which a script cannot"),
+        script.contains("# The run has replicas in server mode, which a script cannot"),
         "{script}"
     );
     assert!(script.contains("# Reproduce: epaxos-tui sim --replicas 5 --seed 64763\n"), "{script}");

@@ -94,7 +94,10 @@ fn long_only_the_replica_with_the_folder_of_another_cluster_is_refused() {
     });
     assert_eq!(cluster.process(4).wait_for_end().code(), Some(1));
     let log = cluster.process(4).stderr();
-    assert!(log.contains("R4 have the data of different clusters; check the data folder"), "{log}");
+    assert!(
+        log.contains("R4 have the data of different clusters; check the data directory"),
+        "{log}"
+    );
     assert!(!log.contains("without data"), "{log}");
     (0..4).for_each(|id| drop(cluster.propose(id, &["get", "x"]).unwrap()));
 
@@ -118,7 +121,7 @@ fn a_journal_that_was_cut_after_a_clean_stop_is_refused() {
         fs::write(&journal, damaged).unwrap();
         let (summary, is_valid) = cluster.verify();
         assert!(
-            !is_valid && summary.contains("confirmed records; the data is damaged"),
+            !is_valid && summary.contains("confirmed records; the data is corrupt"),
             "{summary}"
         );
         let data = cluster.data();
@@ -139,12 +142,12 @@ fn check_old_copy(cluster: &mut ProcessCluster, copy: &Path, evidence: &str) {
     for is_first in [true, false] {
         cluster.start_replica(1);
         cluster.process(1).wait_for_line(evidence);
-        let is_refusal = |error: &String| error.contains("R1 has an old copy of its data");
+        let is_refusal = |error: &String| error.contains("R1 has a stale copy of its data");
         // The program repeats its request for ten seconds.
         let read =
             || if is_first { cluster.propose(1, &["get", "x"]) } else { cluster.read(1, "x") };
         let refusal = wait_for("a refusal", || read().err().filter(is_refusal));
-        assert!(refusal.contains("Start it with its latest data folder"), "{refusal}");
+        assert!(refusal.contains("Start it with its latest data directory"), "{refusal}");
         cluster.answer(0, &["put", "y", "1"]);
         cluster.stop(1);
     }
@@ -186,7 +189,8 @@ fn long_a_copy_of_a_running_replica_takes_no_part() {
 }
 
 #[test]
-fn a_cluster_continues_from_the_copies_of_all_its_replicas() {
+#[ignore = "long"]
+fn long_a_cluster_continues_from_the_copies_of_all_its_replicas() {
     let mut cluster = ProcessCluster::start(3);
     (0..3).for_each(|id| drop(cluster.answer(id, &["put", "x", "old"])));
     (0..3).for_each(|id| cluster.stop(id));
@@ -228,7 +232,11 @@ fn an_empty_folder_is_used_and_a_replica_folder_is_no_data_folder() {
     let mut nested =
         Process::start_with(&[], 0, &cluster.config, &["--data".as_ref(), own.as_ref()]);
     assert_eq!(nested.wait_for_end().code(), Some(1));
-    assert!(nested.stderr().contains("needs the folder that contains it"), "{}", nested.stderr());
+    assert!(
+        nested.stderr().contains("needs the directory that contains it"),
+        "{}",
+        nested.stderr()
+    );
     let inspected = Command::new(cargo_bin("epaxos-tui")).arg("data").arg(&own).output().unwrap();
     assert!(String::from_utf8(inspected.stdout).unwrap().contains("R0 of 3 replicas, valid"));
 }

@@ -11,9 +11,8 @@ use assert_cmd::assert::Assert;
 use assert_cmd::cargo::cargo_bin;
 use predicates::str::contains;
 
+use crate::recipes::{procedure, run_documented};
 use crate::released::released;
-use crate::security::run_documented;
-use crate::support::documents;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
 use epaxos_testkit::waiting::wait_for;
@@ -112,7 +111,8 @@ fn long_a_larger_cluster_continues_from_a_backup_that_skips_a_frozen_replica() {
 }
 
 #[test]
-fn a_backup_may_exceed_a_message() {
+#[ignore = "long"]
+fn long_a_backup_may_exceed_a_message() {
     let (old, value) = (ProcessCluster::start(3), vec![0xFF; 1 << 20]);
     for key in 0..5 {
         let line = format!("propose --timeout 100s put {key}");
@@ -186,7 +186,7 @@ fn a_refused_command_changes_nothing() {
         ("backup absent/new --data data/replica-0", 1, "cannot write absent/new"),
         ("backup new --timeout 100ms", 1, "no replica has sent a backup"),
         ("restore good --id 0 --data data", 1, "overwrites nothing"),
-        ("restore good --id 0 --data data/replica-1", 1, "the folder of one replica"),
+        ("restore good --id 0 --data data/replica-1", 1, "the directory of one replica"),
         ("restore good --id 3 --data new", 2, "unknown replica 3"),
         ("restore short --id 0 --data new", 1, "cut short after 100 bytes"),
         ("restore config.json --id 0 --data new", 1, "this is not a backup"),
@@ -225,7 +225,7 @@ fn no_replica_starts_from_a_killed_restore() {
     fs::create_dir_all(&inner).unwrap();
     fs::write(inner.join("journal-0"), "half").unwrap();
     let replica = cluster.asserted("replica --id 0 --config config.json --data data");
-    replica.code(1).stderr(contains("a restore into this folder has not finished"));
+    replica.code(1).stderr(contains("a restore into this directory has not finished"));
     cluster.restore_from(&sample(), 0).success();
     assert_eq!(files(&cluster.data()).len(), 4);
 }
@@ -252,24 +252,18 @@ fn with_tls_only_an_operator_gets_a_backup() {
     cluster.restore_from(&cluster.file("copy"), 0).stderr(contains("overwrites nothing"));
 }
 
-/// Returns the commands of a procedure.
-pub fn procedure(heading: &str) -> String {
-    let document = documents::read("operations.md");
-    documents::blocks(documents::section(&document, heading), "shell").join("\n")
-}
-
 #[test]
 fn the_documented_procedures_work() {
     let cluster = ProcessCluster::stopped(3);
     let start = "for id in 0 1 2; do epaxos-tui replica --id $id --config config.json --data data & done\n\
                  until epaxos-tui propose --at R0 put x kept; do sleep 0.1; done";
-    let block = format!("{start}\n{}", procedure("## Backup and restore"));
+    let block = format!("{start}\n{}", procedure("operate/backup.md", "## Backup and restore"));
     Assert::new(run_documented(&block, cluster.folder.path())).success().stdout(contains("1 keys"));
 
     for lost in ["data/replica-1", "data/replica-2"] {
         fs::remove_dir_all(cluster.file(lost)).unwrap();
     }
-    let block = procedure("## Recover from a lost majority");
+    let block = procedure("operate/backup.md", "## Recover from a lost majority");
     let recovered = Assert::new(run_documented(&block, cluster.folder.path()));
     recovered.success().stdout(contains("x\tkept"));
 }

@@ -14,6 +14,7 @@ use tonic::transport::Endpoint;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
+use crate::support::documents;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::RUNTIME;
 use crate::support::processes::{Process, config};
@@ -213,15 +214,14 @@ fn documents_and_dashboards_name_the_metrics_of_a_replica() {
 
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let read = |path: &str| fs::read_to_string(root.join(path)).expect("a text");
-    let operations = read("docs/operations.md");
-    let (_, table) = operations.split_once("| Metric | Meaning |\n|---|---|\n").expect("the table");
-    let rows = table.lines().take_while(|line| line.starts_with('|'));
-    let documented = rows.map(|row| {
-        let mut cells = row.trim_matches('|').split('|').map(str::trim);
-        let name = cells.next().expect("a name").trim_matches('`');
-        (name, cells.next().expect("a meaning"))
-    });
-    assert_eq!(documented.collect::<BTreeMap<_, _>>(), metrics);
+    let page = documents::read("reference/metrics.md");
+    let heading = "| Metric | Meaning |\n|---|---|\n";
+    let (before, table) = page.split_once(heading).expect("the table");
+    let (_, after) = table.split_once("\n\n").expect("its end");
+    let rows: Vec<_> =
+        metrics.iter().map(|(name, help)| format!("| `{name}` | {help} |")).collect();
+    let page = format!("{before}{heading}{}\n\n{after}", rows.join("\n"));
+    documents::assert_generated("reference/metrics.md", &page);
 
     for path in ["assets/deploy/dashboard.json", "assets/deploy/alerts.yaml"] {
         let text = read(path);

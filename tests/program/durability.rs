@@ -325,7 +325,7 @@ fn a_folder_belongs_to_one_replica_and_one_process() {
     let elsewhere = config(cluster.folder.path(), "elsewhere.json", &elsewhere.endpoints());
     let mut second_process = Process::start_with(&[], 0, &elsewhere, &arguments);
     assert_eq!(second_process.wait_for_end().code(), Some(1));
-    let reason = "another process uses this folder";
+    let reason = "another process uses this directory";
     assert!(second_process.stderr().contains(reason), "{}", second_process.stderr());
 
     cluster.kill_all();

@@ -64,10 +64,12 @@ fn states_that_unpack_to_too_much_are_refused() {
         let recording = recording("2", &bomb(&array(mebibytes), 0xa0, mebibytes as usize), 1);
         let token = token(&recording);
         assert!(token.len() < 3000, "{}", token.len());
-        run_capped("replay --check", &token).code(1).stderr(contains("more than a token may hold"));
+        run_capped("replay --check", &token)
+            .code(1)
+            .stderr(contains("more than a token may contain"));
     }
     let recording = recording("2", &bomb(&array(40), 0xa0, 40), 1);
-    let refusal = "line 2: the state unpacks to more than a recording of this size may hold";
+    let refusal = "line 2: the state unpacks to more than a recording of this size may contain";
     run_capped("replay --check", &recording).code(1).stdout(contains(refusal));
 }
 
@@ -75,7 +77,9 @@ fn states_that_unpack_to_too_much_are_refused() {
 fn a_token_has_a_limited_length_and_number_of_steps() {
     let endless = format!("epaxos:{}", URL_SAFE_NO_PAD.encode(bomb(b"{", b' ', 1000)));
     for token in [endless, token(&recording("2", &[], 303))] {
-        run_capped("replay --check", &token).code(1).stderr(contains("more than a token may hold"));
+        run_capped("replay --check", &token)
+            .code(1)
+            .stderr(contains("more than a token may contain"));
     }
 }
 
@@ -83,7 +87,7 @@ fn a_token_has_a_limited_length_and_number_of_steps() {
 fn the_first_encoding_has_the_same_limits() {
     // A state begins with its rows. Each of these is empty.
     let token = token(&recording("e034f277", &bomb(b"\xff\xff\xff\x7f", 0, 30), 1));
-    run_capped("replay --check", &token).code(1).stderr(contains("more than a token may hold"));
+    run_capped("replay --check", &token).code(1).stderr(contains("more than a token may contain"));
 }
 
 #[test]
@@ -105,7 +109,7 @@ fn a_token_whose_trace_would_be_huge_is_refused() {
         let text = text.replace("\"v\"", &format!("\"{}\"", "v".repeat(1 << 20)));
         run_capped("replay --check", &token(&text))
             .code(1)
-            .stderr(contains("more than a token may hold"));
+            .stderr(contains("more than a token may contain"));
     }
 }
 

@@ -28,6 +28,7 @@ mod membership;
 mod network;
 mod pipe;
 mod quota;
+mod recipes;
 mod released;
 mod screens;
 mod security;

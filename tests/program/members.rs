@@ -146,7 +146,7 @@ fn long_an_empty_replica_returns_only_by_joining() {
     let file = fs::read_dir(cluster.disk(2).join("replica-2")).unwrap().next().unwrap();
     fs::remove_file(file.unwrap().path()).unwrap();
     let damaged = cluster.run("replica --id 2 --config config.json --data disk-2 --join");
-    damaged.code(1).stderr(contains("To replace R2, start it with --join and an empty folder"));
+    damaged.code(1).stderr(contains("To replace R2, start it with --join and an empty directory"));
 }
 
 #[test]
@@ -278,7 +278,8 @@ fn long_a_replica_moves_with_its_folder() {
 }
 
 #[test]
-fn a_restored_cluster_replaces_a_replica_and_is_backed_up_again() {
+#[ignore = "long"]
+fn long_a_restored_cluster_replaces_a_replica_and_is_backed_up_again() {
     let mut cluster = Changing::stopped();
     for id in 0..3 {
         let restore = format!("restore --config config.json --id {id} --data disk-{id}");

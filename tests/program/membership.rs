@@ -67,8 +67,8 @@ impl ProcessCluster {
 
 /// The reason why the other replicas reject R2 after its restart.
 const AMNESIA: &str = "R2 came back without its data; it could contradict its own votes. Start it with \
-                       its own data folder (--data), or replace it: start it with --join and an empty \
-                       folder, and run 'epaxos-tui members replace R2'.";
+                       its own data directory (--data), or replace it: start it with --join and an empty \
+                       directory, and run 'epaxos-tui members replace R2'.";
 
 /// Kills R2 of a cluster and starts it again. The new process must exit, and the other replicas
 /// must continue.

@@ -201,7 +201,8 @@ impl Home {
 }
 
 #[test]
-fn resize_raises_the_limit_of_open_files() {
+#[ignore = "long"]
+fn long_resize_raises_the_limit_of_open_files() {
     let home = Home::new();
     let input = "resize 9\nsettle\nburst 9\nput x 1 @R8\nsettle\n";
     for arguments in ["", "run - --data data"] {

@@ -61,7 +61,7 @@ fn long_every_released_file_opens_whole() {
                 run(&[&["run", path, "--gossip-every", "4"], &cluster[..], &retain].concat());
             }
             (_, "lesson") => {
-                assert!(run(&["learn", "--check", path]).contains("all expectations hold"));
+                assert!(run(&["learn", "--check", path]).contains("all expectations are met"));
             }
             ("keys.txt", _) => {
                 // An earlier file names the keys of `step-back`, so it does not gain the later one.

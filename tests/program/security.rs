@@ -4,10 +4,9 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use epaxos_protocol::terms::id::ReplicaId;
@@ -16,7 +15,6 @@ use epaxos_server::security::authority::{CertificateAuthority, KeyAndCertificate
 use epaxos_server::security::credentials::Credentials;
 use epaxos_server::security::identity::PeerIdentity;
 use hyper_util::rt::TokioIo;
-use rustix::process::{Pid, Signal, kill_process_group};
 use tempfile::TempDir;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
@@ -26,12 +24,12 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tonic::transport::{Channel, Endpoint, Uri};
 use tonic::{Code, Request, Status};
 
-use crate::support::documents;
+use crate::recipes::{procedure, run_documented};
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::processes::{Process, config, search_path};
+use crate::support::processes::{Process, config};
 use crate::support::wire::replica_client::ReplicaClient;
 use epaxos_testkit::ports::Ports;
-use epaxos_testkit::waiting::{TIMEOUT, wait_for};
+use epaxos_testkit::waiting::wait_for;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
@@ -351,7 +349,7 @@ async fn long_strangers_cannot_connect() {
     for (tls, why) in [
         (no_certificate, "the client sent no certificate"),
         (expired, "the certificate has expired"),
-        (foreign, "another authority has issued the certificate"),
+        (foreign, "another CA has issued the certificate"),
     ] {
         cluster.dispatch(tls, 1).await.expect_err(why);
         // The log contains one line per second.
@@ -375,12 +373,12 @@ fn programs_that_trust_other_authorities_say_so() {
     let _replica = cluster.start(0);
     fs::copy(&cluster.config, &other.config).unwrap();
     let rejected = error(&other.put(Some("client")));
-    assert!(rejected.ends_with(": another authority has issued the certificate"), "{rejected}");
+    assert!(rejected.ends_with(": another CA has issued the certificate"), "{rejected}");
     // This client trusts both authorities, but the replica trusts only its own.
     let both = [cluster.read("ca.pem"), other.read("ca.pem")].concat();
     fs::write(other.path("ca.pem"), both).unwrap();
     let rejected = error(&other.put(Some("client")));
-    let why = "the other end rejects the certificate of this program: another authority has issued \
+    let why = "the other end rejects the certificate of this program: another CA has issued \
                the certificate";
     assert!(rejected.ends_with(why), "{rejected}");
 }
@@ -422,53 +420,9 @@ fn a_replica_without_tls_listens_only_on_the_loopback_interface() {
     insecure.wait_for_line("--insecure: every process that reaches this address can");
 }
 
-/// Runs a block of the documentation in an empty folder, and then ends the replicas that it has
-/// started. The block uses fixed ports, so it runs in a network of its own if that is permitted.
-pub fn run_documented(block: &str, folder: &Path) -> Output {
-    run_within(2 * TIMEOUT, block, folder)
-}
-
-/// Like [`run_documented`]. After `limit`, it kills the shell and all that it has started.
-fn run_within(limit: Duration, block: &str, folder: &Path) -> Output {
-    fs::write(folder.join("block.sh"), block).expect("a file");
-    let script = "trap 'kill $(jobs -p); wait' EXIT; set -e; . ./block.sh";
-    let isolated = "ip link set lo up && exec bash -c \"$0\"";
-    let mut command = Command::new("unshare");
-    command.args(["--map-root-user", "--net", "sh", "-c"]);
-    let is_permitted =
-        command.arg("ip link set lo up").output().is_ok_and(|it| it.status.success());
-    let mut command = Command::new(if is_permitted { "unshare" } else { "bash" });
-    if is_permitted {
-        command.args(["--map-root-user", "--net", "sh", "-c", isolated, script]);
-    } else {
-        command.args(["-c", script]);
-    }
-    command.current_dir(folder).env("PATH", search_path());
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let shell = command.process_group(0).spawn().expect("a shell");
-    let group = Pid::from_child(&shell);
-    let (sender, ended) = mpsc::channel();
-    std::thread::spawn(move || sender.send(shell.wait_with_output()));
-    let output = ended.recv_timeout(limit).or_else(|_| {
-        kill_process_group(group, Signal::KILL).ok();
-        ended.recv_timeout(TIMEOUT)
-    });
-    output.expect("the shell ends").expect("its output is readable")
-}
-
-#[test]
-fn a_block_that_waits_forever_fails() {
-    let folder = TempDir::new().unwrap();
-    let block = "sleep 1000 & until false; do sleep 0.1; done";
-    let output = run_within(Duration::from_millis(200), block, folder.path());
-    assert_eq!(output.status.signal(), Some(Signal::KILL.as_raw()));
-}
-
 #[test]
 fn the_documented_commands_start_a_secure_cluster() {
-    let document = documents::read("operations.md");
-    let section = documents::section(&document, "## Secure a cluster");
-    let block = documents::blocks(section, "shell")[0];
+    let block = &procedure("operate/tls.md", "## Secure a cluster");
     let is_start = |line: &&str| !line.starts_with(' ') && *line != "done";
     assert!(block.lines().filter(is_start).count() <= 5, "{block}");
     let folder = TempDir::new().expect("a folder");
@@ -476,7 +430,7 @@ fn the_documented_commands_start_a_secure_cluster() {
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success() && printed.contains("wrote \"x\": \"1\" to R0"), "{output:?}");
     for id in 0..3 {
-        assert!(folder.path().join(format!("data/replica-{id}")).exists(), "{output:?}");
+        assert!(folder.path().join(format!("secure/data/replica-{id}")).exists(), "{output:?}");
     }
 }
 

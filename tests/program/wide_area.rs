@@ -108,7 +108,7 @@ fn long_the_report_says_when_commands_were_held_back() {
     assert!(result(" --hold-after 2")["held"].as_f64().unwrap() > 0.5);
     let on_grpc = "bench --topology sosp-3 --conflict 100 --rate 300 --duration 2s --warm-up 0s";
     for line in [line, on_grpc] {
-        let note = contains("% of the commands were held back");
+        let note = contains("% of the commands were deferred");
         run(folder.path(), &format!("{line} --hold-after 2")).success().stdout(note);
     }
 }

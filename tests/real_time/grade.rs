@@ -68,8 +68,8 @@ fn passes(scenario: &str, flags: &str) {
     let output = grade(&[&file], &config, &more);
     let (out, errors) = (text(&output.stdout), text(&output.stderr));
     assert!(output.status.success(), "{out}{errors}");
-    assert!(out.contains(" held, 0 not held: passed\n"), "{out}");
-    assert!(!out.contains("not seen"), "{out}");
+    assert!(out.contains(" passed, 0 failed: passed\n"), "{out}");
+    assert!(!out.contains("inconclusive"), "{out}");
     // The output of the replicas is saved.
     let log = logs.join(file.file_stem().unwrap()).join("replica-0.log");
     assert!(!fs::read_to_string(log).unwrap().is_empty());

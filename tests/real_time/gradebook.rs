@@ -321,7 +321,7 @@ fn long_archives_are_graded_and_each_author_gets_a_report() {
         let [ann, ben, cleo] =
             ["p4Aann", "ben", "cleo"].map(|name| room.read(&format!("logs/{name}/report.txt")));
         assert!(
-            ann.starts_with("p4Aann: ") && ann.ends_with("1 held, 0 not held: passed\n"),
+            ann.starts_with("p4Aann: ") && ann.ends_with("1 passed, 0 failed: passed\n"),
             "{ann}"
         );
         assert!(

@@ -43,7 +43,7 @@ fn long_the_build_and_each_result_show_as_they_come() {
     for test in 1..=3 {
         fs::write(lab.path().join("permit"), "").unwrap();
         let result = results.next().unwrap().unwrap();
-        assert!(result.starts_with(&format!("  held      test {test}: ")), "{result}");
+        assert!(result.starts_with(&format!("  passed    test {test}: ")), "{result}");
     }
     assert!(grader.wait().unwrap().success());
 }
@@ -61,9 +61,9 @@ fn long_the_worst_run_counts_and_its_command_runs_it_alone() {
     grade(&lab, line)
         .assert()
         .code(1)
-        .stdout(contains(command).and(contains("0 held, 1 not held")));
+        .stdout(contains(command).and(contains("0 passed, 1 failed")));
     assert_eq!(fs::read_to_string(&starts).unwrap(), "xx");
-    grade(&lab, line).assert().success().stdout(contains("1 held, 0 not held"));
+    grade(&lab, line).assert().success().stdout(contains("1 passed, 0 failed"));
     assert_eq!(fs::read_to_string(&starts).unwrap(), "xxxxx");
 
     fs::remove_file(starts).unwrap();
@@ -72,7 +72,7 @@ fn long_the_worst_run_counts_and_its_command_runs_it_alone() {
     grade(&lab, "own.lesson --repeat 3 --idle-timeout 500ms")
         .assert()
         .code(1)
-        .stdout(contains("NOT HELD"));
+        .stdout(contains("FAILED"));
 }
 
 #[test]

@@ -9,6 +9,32 @@ pub fn read(name: &str) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+/// Returns the guides: the pages for learners, teachers and operators, in the order of the index.
+#[allow(dead_code, reason = "some tests read single documents")]
+pub fn guides() -> Vec<String> {
+    let index = read("README.md");
+    let links = index.split("](").skip(1).filter_map(|rest| rest.split_once(')'));
+    let is_guide = |link: &&str| {
+        ["learn/", "teach/", "operate/"].iter().any(|folder| link.starts_with(folder))
+    };
+    let mut guides = Vec::new();
+    for link in links.map(|(link, _)| link).filter(is_guide) {
+        if !guides.iter().any(|known| known == link) {
+            guides.push(link.to_owned());
+        }
+    }
+    guides
+}
+
+/// Compares a generated document with its file. With `UPDATE_GOLDENFILES`, writes it instead.
+#[allow(dead_code, reason = "some tests only read documents")]
+pub fn assert_generated(name: &str, text: &str) {
+    if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
+        write(name, text);
+    }
+    assert_eq!(read(name), text, "UPDATE_GOLDENFILES=1 updates {name}");
+}
+
 /// Writes a document if its text has changed.
 #[allow(dead_code, reason = "some tests only read documents")]
 pub fn write(name: &str, text: &str) {

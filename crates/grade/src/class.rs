@@ -109,7 +109,7 @@ impl Class {
         let name = &self.scenarios[scenario].0;
         Ok(repeat_unreached(marks, |test| {
             let _alone = self.machine.write().unwrap_or_else(PoisonError::into_inner);
-            notify(&format!("test {test} of {name} was not seen; it runs again, alone"));
+            notify(&format!("test {test} of {name} was inconclusive; it runs again, alone"));
             let quiet = setup.quiet * MORE_TIME;
             run(&Setup { test: NonZero::new(test), quiet, ..setup.clone() })
         }))
@@ -128,7 +128,7 @@ impl Class {
     }
 }
 
-/// Runs each test again that was not seen, since a busy machine can hide a bug.
+/// Runs each test again that was inconclusive, since a busy machine can hide a bug.
 fn repeat_unreached(mut marks: Marks, run: impl Fn(usize) -> Result<Marks, String>) -> Marks {
     for test in marks.unreached().map(|test| test.line).collect::<Vec<_>>() {
         // If the replicas do not start now, the test stays not seen.
@@ -196,7 +196,7 @@ mod tests {
             (NotHeld("a bug".into()), "ann,2,3,2,test 2: claim: a bug"),
             (
                 NotSeen,
-                "ann,,3,,\"in doubt, with 2 points so far; efficiency: test 2 was not seen: claim\"",
+                "ann,,3,,\"in doubt, with 2 points so far; efficiency: test 2 was inconclusive: claim\"",
             ),
         ] {
             let run = |test| Ok(marks(test, std::slice::from_ref(&again)));

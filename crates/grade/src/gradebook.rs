@@ -75,7 +75,7 @@ impl Gradebook {
         if self.doubts(submission, scenario).is_empty() {
             return marks.map_or(Mark::Missing, |marks| Mark::Points(marks.points));
         }
-        // A test that was not seen has not earned its point yet.
+        // A test that was inconclusive has not earned its point yet.
         let earned = |marks: &Marks| marks.unreached().fold(marks.points, |points, _| points - 1);
         Mark::InDoubt(marks.map_or(0, earned))
     }

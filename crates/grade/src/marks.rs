@@ -120,9 +120,9 @@ impl Marks {
     /// Writes the last line.
     fn write_summary(&self, f: &mut dyn fmt::Write) -> fmt::Result {
         let (held, not_held, not_seen) = self.counts();
-        write!(f, "  {held} held, {not_held} not held")?;
+        write!(f, "  {held} passed, {not_held} failed")?;
         if not_seen > 0 {
-            write!(f, ", {not_seen} not seen")?;
+            write!(f, ", {not_seen} inconclusive")?;
         }
         if !self.violations.is_empty() {
             write!(f, "; invariants violated")?;
@@ -198,12 +198,12 @@ impl JudgedExpectation {
     fn write(&self, f: &mut dyn fmt::Write, unit: &str) -> fmt::Result {
         let Self { line, expected, verdict } = self;
         match verdict {
-            ExpectationVerdict::Held => writeln!(f, "  held      {unit} {line}: {expected}"),
+            ExpectationVerdict::Held => writeln!(f, "  passed    {unit} {line}: {expected}"),
             ExpectationVerdict::NotHeld(reason) => {
                 let reason = reason.replace('\n', "\n          ");
-                writeln!(f, "  NOT HELD  {unit} {line}: {expected}\n            {reason}")
+                writeln!(f, "  FAILED    {unit} {line}: {expected}\n            {reason}")
             }
-            ExpectationVerdict::NotSeen => writeln!(f, "  not seen  {unit} {line}: {expected}"),
+            ExpectationVerdict::NotSeen => writeln!(f, "  inconclusive  {unit} {line}: {expected}"),
         }
     }
 }

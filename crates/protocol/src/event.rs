@@ -368,7 +368,7 @@ impl fmt::Display for Cause {
             Self::SingleAcceptor { acceptor } => {
                 write!(f, "fast path: {acceptor} is the only acceptor")
             }
-            Self::FastQuorum { equal } => write!(f, "fast path: {equal} hold the proposal"),
+            Self::FastQuorum { equal } => write!(f, "fast path: {equal} have the proposal"),
             Self::SlowPath { votes, .. } if votes.is_empty() => {
                 f.write_str("slow path: reason unknown")
             }
@@ -454,7 +454,7 @@ pub enum Rule {
     V1,
     /// A conflict is committed, which excludes a fast commit: the recovery proposes a no-op.
     V2,
-    /// A fast commit would require that all replicas outside Q hold the proposal. One of them leads
+    /// A fast commit would require that all replicas outside Q have the proposal. One of them leads
     /// a conflict and cannot hold it: the recovery proposes a no-op.
     V3,
     /// All conflicts are undecided: the recovery waits for their decisions.
@@ -488,8 +488,8 @@ impl Rule {
             Self::Q1 => "a replica knows the decision",
             Self::Q2 => "a replica has voted",
             Self::Q3 => "the command leader has not committed",
-            Self::Q4 => "enough replicas hold the proposal",
-            Self::Q5 => "too few replicas hold the proposal",
+            Self::Q4 => "enough replicas have the proposal",
+            Self::Q5 => "too few replicas have the proposal",
             Self::Q6 => "the leader may have committed the reply of its only acceptor",
             Self::V1 => "no instance conflicts with the proposal",
             Self::V2 => "a conflicting instance is committed",
@@ -497,7 +497,7 @@ impl Rule {
             Self::V4 => "all conflicting instances are undecided",
             Self::W1 => "a committed conflict does not depend on it",
             Self::W2 => "all conflicts are no-ops or depend on it",
-            Self::W3 => "too many replicas hold a conflicting proposal",
+            Self::W3 => "too many replicas have a conflicting proposal",
             Self::W4 => "a late reply settles the recovery",
         }
     }

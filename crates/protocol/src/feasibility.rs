@@ -52,7 +52,7 @@ pub enum Refusal {
     },
     /// A4: a new member does not wait for its admission.
     #[error(
-        "{0} is not an empty replica that waits to join; start it with --join and an empty folder"
+        "{0} is not an empty replica that waits to join; start it with --join and an empty directory"
     )]
     NotJoining(ReplicaId),
     /// A3, A5: too few members work.

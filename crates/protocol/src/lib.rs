@@ -52,14 +52,14 @@
 //! start(Restartable::stored(options, state)).resume(Time(0)).unwrap();
 //! ```
 //!
-//! The [`introduction`] explains the protocol, [`node`] the loop of a program, and [`host`] the rules that it
-//! must follow.
+//! The [`introduction`] maps the protocol to the modules. [`node`] explains the loop of a program, and [`host`] the
+//! rules that it must follow.
 //!
 //! The names in this introduction keep working in later releases. The rest may change.
 
 #![warn(unreachable_pub)]
 
-// The `introduction` explains the protocol. The other modules follow in reading order, from its `terms` on.
+// The `introduction` is a map. The other modules follow in reading order, from its `terms` on.
 pub mod introduction;
 pub mod terms;
 

@@ -13,7 +13,7 @@
 //! 2. The replica decides and executes the cut (`replica/draining.rs`).
 //! 3. `start`: the next epoch begins with the resulting store, and an empty log.
 //!
-//! This file routes the inputs. A [`Restartable`](crate::host::Restartable) runs the layer, and `docs/membership.md` has
+//! This file routes the inputs. A [`Restartable`](crate::host::Restartable) runs the layer, and `docs/internals/membership.md` has
 //! the rules and the argument for their safety.
 
 mod image;

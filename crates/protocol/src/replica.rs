@@ -8,7 +8,7 @@
 //! 2. `accept`: if the replies differ, a majority votes.
 //! 3. `commit`: all replicas record the decision, execute it, and answer the client.
 //!
-//! A handler checks its conditions in `docs/protocol.md` one by one, and returns the
+//! A handler checks its conditions in `docs/internals/protocol.md` one by one, and returns the
 //! [`Reason`] of the first one that ignores the message. [`Rules`] answers its questions.
 //!
 //! The other modules handle failures and limits, and can be read in any order:

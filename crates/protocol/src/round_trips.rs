@@ -3,6 +3,12 @@
 //! A leader measures the time from a PreAccept to its reply, for one request per peer at a time.
 //! The times decide which peers it asks and how long it waits. No rule of safety depends on them.
 //! They follow from the times of the steps, so a replay measures the same.
+//!
+//! The first `PreAccept` goes to all peers. Afterwards, a peer outside the quorum receives one after a minute, or after
+//! 256 instances and a second.
+//!
+//! Let T be the longest round trip to a responsive peer: at most 2 s, and 500 ms before its first reply. With nearest
+//! quorums or a topology, the delays of `fast-path`, `resend` and `recover` rise to at least T, 2T and 4T.
 
 use std::time::Duration;
 

@@ -5,12 +5,12 @@
 //! sets the timers and reports events.
 //!
 //! A replica follows [`Rules::STANDARD`] by default. Tests replace single rules through
-//! [`Options::rules`](crate::replica::Options), to check that they detect a broken protocol (`docs/testing.md`).
+//! [`Options::rules`](crate::replica::Options), to check that they detect a broken protocol (`docs/internals/testing.md`).
 //! A challenge can take one away, in the simulator alone: see [`removed`].
 //!
 //! Sources: *figure 2* is in "There Is More Consensus in Egalitarian Parliaments" (SOSP 2013), and
 //! *figure 5* in "Making Democracy Work: Fixing and Simplifying Egalitarian Paxos" (OPODIS 2025),
-//! which defines EPaxos*. `docs/safety.md` gives the reasons for all rules.
+//! which defines EPaxos*. `docs/internals/safety.md` gives the reasons for all rules.
 
 pub mod membership;
 mod methods;
@@ -178,7 +178,7 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// The rules of EPaxos*, and of the extensions that `docs/protocol.md` describes.
+    /// The rules of EPaxos*, and of the extensions that `docs/internals/protocol.md` describes.
     pub const STANDARD: Rules = Rules {
         name: "standard",
         is_first_release: false,
@@ -342,7 +342,7 @@ fn decision(id: InstanceId, known: &Instance) -> Option<Commit> {
 }
 
 fn may_hide_conflict(installed: &Dependencies, known: &Instance) -> bool {
-    // Only a replica that holds the proposal unchanged can make a recovery propose it.
+    // Only a replica that has the proposal unchanged can make a recovery propose it.
     let initial = known.initial.as_ref().map(|initial| initial.attributes);
     known.phase == Phase::PreAccepted
         && initial == Some(known.attributes)

@@ -2,7 +2,8 @@
 //! outside the screen as [`UiEffect`](crate::model::effect::UiEffect)s.
 //!
 //! The [`Monitor`] has the runs, and [`Screens`] the panes. [`App::update`] gives a key or a click to the open window
-//! first, then to the text field, and then to the panes.
+//! first, then to the text field, and then to the panes. After each event, it calls `sync` of every pane, so no pane
+//! needs to know who changed the selection.
 
 pub(crate) mod clicks;
 pub(crate) mod guard;

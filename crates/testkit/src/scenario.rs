@@ -1,4 +1,14 @@
 //! Plays a scenario on a cluster and records the trace and the answers.
+//!
+//! | notation | meaning |
+//! |---|---|
+//! | `cluster` | the first command: create five replicas |
+//! | `cluster n=3 thrifty=false reply-on=commit` | the same with options |
+//! | `(settle)` | run the command silently |
+//! | `!step` | expect an error |
+//! | `at=R3` | stands for `@R3` |
+//! | `"put x 1"` | one word; quote anything but letters, digits and `_ - . / @` |
+//! | `ok` | no output |
 
 use std::error::Error;
 use std::fmt::Write;

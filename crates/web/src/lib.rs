@@ -8,6 +8,9 @@
 //! ```
 //!
 //! The scripts in `page/` pass on the events of the browser, and `host.js` has its clipboard, downloads and storage.
+//!
+//! Only the panes are cells, drawn as runs of text. All else is an outline, which the scripts turn into paragraphs and
+//! buttons. The page has its own font (`font.py`), because few fonts have Braille patterns and lines that meet.
 
 #![warn(unreachable_pub)]
 

@@ -130,7 +130,8 @@ class Homework(Page):
 class Frames(Page):
     def embed(self, attributes=None):
         """Opens a long page of another site with the snippet of the manual, and enters the frame."""
-        snippet = re.search(r"<iframe.*</iframe>", (ROOT / "docs/teaching.md").read_text(), re.DOTALL)[0]
+        guide = (ROOT / "docs/teach/web-page.md").read_text()
+        snippet = re.search(r"<iframe.*</iframe>", guide, re.DOTALL)[0]
         snippet = snippet.replace("https://example.org/epaxos/", page.address)
         if attributes is not None:
             snippet = re.sub('allow=".*?"', attributes, snippet)

@@ -22,8 +22,8 @@ pub(crate) struct BackupArguments {
     /// The part of the configuration that the cluster uses.
     #[command(flatten)]
     pub first: FirstReplicas,
-    /// Copy the stopped replicas in FOLDER instead; it takes a majority to have every answered write
-    #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath, conflicts_with_all = ["config", "replicas", "timeout", "tls-ca"])]
+    /// Copy the stopped replicas in DIR instead; it takes a majority to have every answered write
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, conflicts_with_all = ["config", "replicas", "timeout", "tls-ca"])]
     pub data: Option<PathBuf>,
     /// Ask the next replica when one is silent for TIME
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_timeout)]
@@ -47,8 +47,8 @@ pub(crate) struct RestoreArguments {
     /// Prepare the replica with this number, from 0; auto takes it from the end of the host name
     #[arg(long, value_name = "ID|auto", value_parser = KnownValues::new(parse_replica, ["auto"]), hide_possible_values = true)]
     pub id: ReplicaArgument,
-    /// Create the state of the replica in FOLDER
-    #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
+    /// Create the state of the replica in DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub data: PathBuf,
 }
 

@@ -34,10 +34,10 @@ pub(crate) struct Behaviour {
     /// Combine waiting proposals into batches [default for clients; not for typed commands and scripts]
     #[arg(long, overrides_with = "no_batch", help_heading = "Cluster")]
     pub batch: bool,
-    /// Give each proposal its own instance, unless it was held back
+    /// Give each proposal its own instance, unless it was deferred
     #[arg(long, help_heading = "Cluster")]
     pub no_batch: bool,
-    /// Hold new commands back while COUNT own instances of their key wait in a conflict [default: 12 for replica and bench, else never]
+    /// Defer new commands for a key while COUNT of the leader's instances for it wait in a conflict [default: 12 for replica and bench, else never]
     #[arg(long, value_name = "COUNT|never", value_parser = KnownValues::new(parse_hold_after, ["never"]), hide_possible_values = true, help_heading = "Cluster")]
     pub hold_after: Option<HoldAfter>,
     /// Choose when clients receive their answer

@@ -37,8 +37,8 @@ pub(crate) struct BenchArguments {
     /// Measure the running cluster whose addresses are in FILE, instead of a new cluster
     #[arg(long, value_name = "FILE", conflicts_with_all = of_new_replicas(), help_heading = "Cluster")]
     pub config: Option<PathBuf>,
-    /// Store the state of the new replicas in FOLDER
-    #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath, conflicts_with_all = ["config", "watch"], help_heading = "Cluster")]
+    /// Store the state of the new replicas in DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, conflicts_with_all = ["config", "watch"], help_heading = "Cluster")]
     pub data: Option<PathBuf>,
     /// Use N clients, each with its own connection [default: 6, 30 with --delay, or 10 per site; at most --in-flight]
     #[arg(long, value_name = "N", value_parser = parse_positive, help_heading = "Load")]

@@ -11,7 +11,7 @@ use epaxos_server::security::identity::is_name;
 /// The arguments of `certs`.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct CertsArguments {
-    /// Folder for the certificates and keys
+    /// Directory for the certificates and keys
     #[arg(value_hint = ValueHint::DirPath)]
     pub folder: PathBuf,
     /// Issue certificates for the replicas in FILE, for a client and for an operator
@@ -20,13 +20,13 @@ pub(crate) struct CertsArguments {
     /// The part of the configuration that the cluster uses.
     #[command(flatten)]
     pub first: FirstReplicas,
-    /// Issue a certificate for one more client, with the existing authority
+    /// Issue a certificate for one more client, with the existing CA
     #[arg(long, value_name = "NAME", conflicts_with_all = ["config", "replicas"], value_parser = parse_name)]
     pub client: Option<String>,
-    /// Issue only the certificate of this replica of --config, with the existing authority
+    /// Issue only the certificate of this replica of --config, with the existing CA
     #[arg(long, value_name = "ID", conflicts_with = "client")]
     pub id: Option<ReplicaId>,
-    /// Replace the certificates by new ones for the same keys, with the existing authority
+    /// Replace the certificates by new ones for the same keys, with the existing CA
     #[arg(long)]
     pub renew: bool,
     /// Issue certificates that expire after N days, at most 3650
@@ -49,10 +49,10 @@ fn parse_name(text: &str) -> Result<String, String> {
 /// The examples in the help text.
 pub(crate) const EXAMPLES: &str = "\
 Examples:
-  epaxos-tui certs certs --config config.json            create an authority and all certificates
+  epaxos-tui certs certs --config config.json            create a CA and all certificates
   epaxos-tui certs certs --client ann                    issue a certificate for the client ann
   epaxos-tui certs certs --config new.json --id 3        issue a certificate for the new replica R3
-  epaxos-tui certs certs --config config.json --renew    renew all certificates in the folder
+  epaxos-tui certs certs --config config.json --renew    renew all certificates in the directory
 
 The authority's key, ca.key, can issue certificates for every identity. Keep it off the hosts of the
 replicas.";

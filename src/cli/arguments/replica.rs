@@ -23,13 +23,13 @@ pub(crate) struct ReplicaArguments {
     /// The part of the configuration that the cluster uses.
     #[command(flatten)]
     pub first: FirstReplicas,
-    /// Store the state of the replica in FOLDER, and continue from it [default: data, beside --config]
-    #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
+    /// Store the state of the replica in DIR, and continue from it [default: data, beside --config]
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub data: Option<PathBuf>,
     /// Store nothing; the replica loses its data and its votes when it stops
     #[arg(long, conflicts_with = "data")]
     pub in_memory: bool,
-    /// Start empty, and wait until 'members' admits the replica; no effect on the folder of a member
+    /// Start empty, and wait until 'members' admits the replica; no effect on the directory of a member
     #[arg(long)]
     pub join: bool,
     /// Refuse writes that let the store grow beyond SIZE, such as 2GiB [default: from the memory limit]
@@ -53,7 +53,7 @@ pub(crate) struct ReplicaArguments {
 }
 
 impl ReplicaArguments {
-    /// Returns the data folder. `None` if the replica stores nothing.
+    /// Returns the data directory. `None` if the replica stores nothing.
     pub(crate) fn data_folder(&self) -> Result<Option<PathBuf>, UsageError> {
         if self.in_memory || self.data.is_some() {
             return Ok(self.data.clone());
@@ -64,7 +64,7 @@ impl ReplicaArguments {
             || self.config == Path::new("/dev/stdin")
         {
             return Err(UsageError(format!(
-                "{} is no file in a folder, so the data has no place beside it; {OTHER_PLACES}",
+                "{} is no file in a directory, so the data has no place beside it; {OTHER_PLACES}",
                 self.config.display()
             )));
         }
@@ -72,5 +72,5 @@ impl ReplicaArguments {
     }
 }
 
-/// What to do if the default data folder cannot be used.
-pub(crate) const OTHER_PLACES: &str = "name a folder with --data, or use --in-memory";
+/// What to do if the default data directory cannot be used.
+pub(crate) const OTHER_PLACES: &str = "name a directory with --data, or use --in-memory";

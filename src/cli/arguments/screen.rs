@@ -22,7 +22,7 @@ pub(crate) struct ScreenArguments {
     /// Leave the mouse to the terminal
     #[arg(long, help_heading = "Screen")]
     pub no_mouse: bool,
-    /// Start with the keys in the panes, not at the prompt
+    /// Start with the focus in the panes, not at the prompt
     #[arg(long, help_heading = "Screen")]
     pub start_in_panes: bool,
     /// Read key bindings from FILE; all others keep their defaults

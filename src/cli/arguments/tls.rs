@@ -10,7 +10,7 @@ use epaxos_server::security::credentials::Credentials;
 /// The options for TLS.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct TlsArguments {
-    /// Use TLS, and trust only certificates of the authority in FILE
+    /// Use TLS, and trust only certificates of the CA in FILE
     #[arg(id = "tls-ca", long = "tls-ca", value_name = "FILE", requires_all = ["tls-cert", "tls-key"], help_heading = "Security")]
     pub ca: Option<PathBuf>,
     /// Identify this process with the certificate in FILE

@@ -108,7 +108,7 @@ impl Download<'_> {
             if start.elapsed() >= self.limit {
                 bail!(
                     "no replica has sent a backup; if the majority is lost, stop a replica and pass its \
-                     folder to --data\n  {reasons}"
+                     directory to --data\n  {reasons}"
                 );
             }
             sleep(RETRY_PAUSE).await;

@@ -27,7 +27,7 @@ pub(super) fn back_up(
         first.salvage(kin)?;
     match standing {
         Standing::Joining => {
-            bail!("{replica} waits to join, and has no data; use the folder of a member")
+            bail!("{replica} waits to join, and has no data; use the directory of a member")
         }
         Standing::Removed(by) => progress.warn(&format!(
             "epoch {} has removed {replica}, so all later writes are missing",
@@ -46,7 +46,7 @@ pub(super) fn back_up(
     if !is_majority {
         let names: Vec<_> = (members | replica.into()).iter().map(|id| id.to_string()).collect();
         progress.warn(&format!(
-            "answered writes are missing if their commit has not reached {}; a majority of the folders, side \
+            "answered writes are missing if their commit has not reached {}; a majority of the directories, side \
              by side, has them all",
             names.join(" or ")
         ));
@@ -71,7 +71,9 @@ fn choose(data: &Path, progress: &Progress) -> anyhow::Result<(Survivor, Vec<Sur
             && !named.is_restored()
             && siblings.iter().any(Survivor::has_cluster)
         {
-            bail!("{name} has no data, unlike the folders beside it; use the folder of a member");
+            bail!(
+                "{name} has no data, unlike the directories beside it; use the directory of a member"
+            );
         }
         let kin = siblings.into_iter().filter(|sibling| sibling.is_kin_of(&named)).collect();
         return Ok((named, kin));
@@ -82,11 +84,11 @@ fn choose(data: &Path, progress: &Progress) -> anyhow::Result<(Survivor, Vec<Sur
         paths => read_all(paths, progress)?,
     };
     survivors.sort_by_key(|survivor| (survivor.has_cluster(), survivor.is_restored()));
-    let first = survivors.pop().with_context(|| format!("{name} contains no valid folder"))?;
+    let first = survivors.pop().with_context(|| format!("{name} contains no valid directory"))?;
     survivors.retain(Survivor::has_cluster);
     if !survivors.iter().all(|survivor| survivor.is_kin_of(&first)) {
         bail!(UsageError(format!(
-            "{name} contains replicas of several clusters; name the folder of one that you mean"
+            "{name} contains replicas of several clusters; name the directory of one that you mean"
         )));
     }
     Ok((first, survivors))

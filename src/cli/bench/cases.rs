@@ -122,7 +122,7 @@ fn check(arguments: &BenchArguments, settings: usize) -> Result<(), UsageError> 
             "--single-acceptor needs --thrifty on"
         }
         () if arguments.data.is_some() && arguments.replicas.len() > 1 => {
-            "the folder of --data stores the size of its cluster, so --replicas takes no list with it"
+            "the directory of --data stores the size of its cluster, so --replicas takes no list with it"
         }
         () if settings > 1 && (arguments.watch || arguments.compare_transport) => {
             "--watch and --compare-transport measure one setting, and take no lists"

@@ -91,7 +91,7 @@ fn check_complete(result: &TransactionResult) -> anyhow::Result<()> {
     ensure!(
         keys.is_empty(),
         "the transaction has executed its branch '{branch}', but the answer lacks the value of {}; \
-         an answer holds {} of values, and one to a retry only small ones",
+         an answer can have {} of values, and one to a retry only small ones",
         keys.join(", "),
         size(ANSWER_BYTES_MAX as u64)
     );
@@ -114,7 +114,7 @@ fn transaction_text(
         return if result.succeeded {
             (format!("succeeded at {id}\n{reads}"), Ok(()))
         } else {
-            let why = ComparisonFailed(format!("a condition does not hold at {id}"));
+            let why = ComparisonFailed(format!("a condition is false at {id}"));
             (format!("failed at {id}\n{reads}"), Err(why))
         };
     };

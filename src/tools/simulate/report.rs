@@ -60,7 +60,7 @@ impl SearchReport {
             writeln!(text, "not covered: {}", missing.join(", ")).expect("infallible");
         }
         for seed in &self.coverage.withheld {
-            writeln!(text, "withheld change with seed {seed}").expect("infallible");
+            writeln!(text, "abstention blocks a change with seed {seed}").expect("infallible");
         }
         text.push_str(&pair_table(&self.coverage));
         for ViolationKind { property, rule, runs, seed } in &self.kinds {

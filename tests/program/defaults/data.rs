@@ -72,7 +72,7 @@ fn only_an_option_keeps_a_replica_in_memory() {
     let cluster = ProcessCluster::stopped(3);
     let mut piped = cluster.command("replica --id 0 --config /dev/stdin");
     let piped = piped.write_stdin(cluster.read_file("config.json")).assert();
-    piped.code(2).stderr(contains("name a folder with --data, or use --in-memory"));
+    piped.code(2).stderr(contains("name a directory with --data, or use --in-memory"));
 
     let replica = cluster.spawn("replica --id 0 --config config.json --in-memory");
     replica.wait_for_line(" listens at ");

@@ -92,7 +92,8 @@ fn a_backup_needs_no_hard_links() {
 }
 
 #[test]
-fn a_merge_reads_the_log_of_a_container_with_a_violation() {
+#[ignore = "long"]
+fn long_a_merge_reads_the_log_of_a_container_with_a_violation() {
     let cluster = ProcessCluster::stopped(3);
     let search =
         format!("sim --replicas 5 --unsafe-forgetting --json --seeds {SEED}..{}", SEED + 1);

@@ -126,7 +126,8 @@ fn long_monitors_follow_an_operator_also_with_an_outdated_configuration() {
 }
 
 #[test]
-fn a_script_finds_new_replicas_at_the_spare_addresses() {
+#[ignore = "long"]
+fn long_a_script_finds_new_replicas_at_the_spare_addresses() {
     let mut all = ProcessCluster::with_spares();
     let mut monitor = attach(&all.ports.endpoints()[..3], "guest", false);
     converge(&mut monitor, "x", 0);

@@ -107,7 +107,7 @@ fn an_unsuitable_folder_is_rejected_with_a_reason() {
     assert!(error(5).contains("belongs to R0 of 3 replicas, not to R0 of 5 replicas"));
 
     let running = start(folder.path(), 3).expect("the folder is valid");
-    assert!(error(3).contains("another process uses this folder"), "{}", error(3));
+    assert!(error(3).contains("another process uses this directory"), "{}", error(3));
     running.shutdown();
 
     let lost = replica_folder(folder.path(), ReplicaId(1));

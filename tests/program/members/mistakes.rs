@@ -59,7 +59,7 @@ fn long_a_copy_takes_no_part_beside_its_original() {
         cluster.hosts.signal(2, Signal::CONT);
         cluster.configure("new.json", &[0, 1, 5]);
         cluster.launch(5, 2, "new.json", "");
-        let reason = if has_changed { "a copy of the same data folder" } else { "to move it" };
+        let reason = if has_changed { "a copy of the same data directory" } else { "to move it" };
         cluster.wait_for_page(5, "/readyz", 503, reason);
         cluster
             .run("members apply new.json --timeout 1s")
@@ -79,7 +79,8 @@ fn long_apply_changes_only_the_cluster_of_its_configuration() {
 }
 
 #[test]
-fn tools_avoid_a_stranger_at_the_address_of_a_member() {
+#[ignore = "long"]
+fn long_tools_avoid_a_stranger_at_the_address_of_a_member() {
     let mut cluster = Changing::start();
     cluster.replace(2);
     cluster.lose_disk(0);

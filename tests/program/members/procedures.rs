@@ -5,8 +5,11 @@ use predicates::prelude::PredicateBooleanExt;
 use predicates::str::contains;
 
 use super::Changing;
-use crate::backup::procedure;
-use crate::security::run_documented;
+use crate::recipes::{self, run_documented};
+
+fn procedure(heading: &str) -> String {
+    recipes::procedure("operate/membership.md", heading)
+}
 
 /// Starts three replicas in a shell, and runs these commands after it.
 fn follow(cluster: &Changing, commands: &[&str]) -> Assert {
@@ -22,8 +25,7 @@ const READ_AT_R2: &str = "epaxos-tui propose --at R2 --timeout 2m list";
 
 #[test]
 fn a_lost_disk_is_replaced() {
-    let steps =
-        [STOP_R2, "rm -r data/replica-2", &procedure("### Replace a lost disk"), READ_AT_R2];
+    let steps = [STOP_R2, "rm -r data/replica-2", &procedure("## Replace a lost disk"), READ_AT_R2];
     follow(&Changing::stopped(), &steps).stdout(contains("epoch 1").and(contains("x\tkept")));
 }
 
@@ -31,7 +33,7 @@ fn a_lost_disk_is_replaced() {
 fn a_replica_is_moved() {
     let cluster = Changing::stopped();
     cluster.configure("new.json", &[0, 1, 5]);
-    let moved = follow(&cluster, &[STOP_R2, &procedure("### Move a replica"), READ_AT_R2]);
+    let moved = follow(&cluster, &[STOP_R2, &procedure("## Move a replica"), READ_AT_R2]);
     moved.stdout(contains(cluster.address(5)).and(contains("x\tkept")));
 }
 
@@ -40,7 +42,7 @@ fn a_cluster_grows_and_shrinks() {
     let cluster = Changing::stopped();
     cluster.configure("three.json", &[0, 1, 2]);
     let write = "epaxos-tui propose --at R4 --timeout 2m cas x kept changed";
-    let steps = [&procedure("### Grow"), write, &procedure("### Shrink"), READ_AT_R2];
+    let steps = [&procedure("## Grow"), write, &procedure("## Shrink"), READ_AT_R2];
     follow(&cluster, &steps).stdout(contains("epoch 2").and(contains("x\tchanged")));
 }
 

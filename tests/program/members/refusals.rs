@@ -50,7 +50,8 @@ fn long_a_change_that_could_not_finish_is_refused_with_the_reason() {
 }
 
 #[test]
-fn the_loser_of_two_changes_names_the_winner() {
+#[ignore = "long"]
+fn long_the_loser_of_two_changes_names_the_winner() {
     let mut cluster = Changing::start();
     cluster.hold(3, &[MessageKind::CloseReply]);
     for (file, port) in [("one.json", 5), ("other.json", 6)] {

@@ -38,9 +38,9 @@ fn the_log_fits_every_size() {
 fn a_scrolled_log_says_so_until_now() {
     let mut user = open((80, 24));
     user.press("PgUp");
-    assert!(user.text().contains("┌ Debug log: view held, [$] now"), "{}", user.text());
+    assert!(user.text().contains("┌ Debug log: view pinned, [$] now"), "{}", user.text());
     user.press("$");
-    assert!(!user.text().contains("view held"), "{}", user.text());
+    assert!(!user.text().contains("view pinned"), "{}", user.text());
 }
 
 #[test]
@@ -63,5 +63,5 @@ fn a_scrolled_log_has_a_way_back_in_the_past() {
     let (column, row) = user.find(" follow").expect(&text);
     user.click(column + 1, row);
     let text = user.text();
-    assert!(!text.contains("view held") && text.contains("BACK"), "{text}");
+    assert!(!text.contains("view pinned") && text.contains("BACK"), "{text}");
 }

@@ -1,4 +1,4 @@
-//! Follows `docs/tour.md` key by key.
+//! Follows `docs/learn/tour.md` key by key.
 
 use std::thread;
 use std::time::Duration;
@@ -15,7 +15,7 @@ struct TourStep {
 }
 
 fn tour() -> Vec<TourStep> {
-    let tour = include_str!("../../../docs/tour.md");
+    let tour = include_str!("../../../docs/learn/tour.md");
     let between = |text: &str, open: &str, close: &str| {
         let (_, rest) = text.split_once(open)?;
         Some(rest.split_once(close)?.0.to_owned())

@@ -1,4 +1,4 @@
-//! Reading a trace of JSON lines (`docs/trace.md`), and checking it.
+//! Reading a trace of JSON lines (`docs/reference/trace.md`), and checking it.
 
 mod changes;
 mod error;

@@ -57,8 +57,8 @@ pub(super) fn recovery_state(reply: &RecoverReply, id: InstanceId) -> String {
         (Phase::Accepted, _) => {
             format!("accepted {id} with {} in {}", reply.attributes, reply.accepted_ballot)
         }
-        (Phase::PreAccepted, _) if unchanged => format!("holds {id} as proposed"),
-        (Phase::PreAccepted, _) => format!("holds {id} with other attributes than proposed"),
+        (Phase::PreAccepted, _) if unchanged => format!("has {id} as proposed"),
+        (Phase::PreAccepted, _) => format!("has {id} with other attributes than proposed"),
         _ => format!("never pre-accepted {id}"),
     }
 }

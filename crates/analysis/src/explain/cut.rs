@@ -87,7 +87,7 @@ fn explain_replacement(builder: &mut AnswerBuilder<'_>, id: InstanceId, entry: &
         let text = format!("{leader} proposed its commands again in the next epoch, as {again}.");
         builder.add(text, ClauseLink::Entry(entry));
     } else if evidence.replica(leader).held_back.get(request).is_some() {
-        builder.add(format!("{leader} holds its commands back."), ClauseLink::Replica(leader));
+        builder.add(format!("{leader} defers its commands."), ClauseLink::Replica(leader));
     }
 }
 

@@ -16,15 +16,15 @@ pub(super) fn action(event: &Event) -> Option<String> {
     let (instances, waits) =
         (names(behind.iter().take(3)), if behind.len() == 1 { "waits" } else { "wait" });
     Some(match cause {
-        HeldFor::Change => format!("holds {payload} back until the next epoch"),
+        HeldFor::Change => format!("defers {payload} until the next epoch"),
         HeldFor::Key(key) if *key == SCANS => {
-            format!("holds {payload} back, because {instances} with lists {waits} in a conflict")
+            format!("defers {payload}, because {instances} with lists {waits} in a conflict")
         }
         HeldFor::Key(_) => format!(
-            "holds {payload} back, because {instances} of the same {cause} {waits} in a conflict"
+            "defers {payload}, because {instances} of the same {cause} {waits} in a conflict"
         ),
         HeldFor::Batches => format!(
-            "holds the batch {payload} back, because {instances} with several keys {waits} in a conflict"
+            "defers the batch {payload}, because {instances} with several keys {waits} in a conflict"
         ),
     })
 }
@@ -34,14 +34,14 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> Option<
     let evidence = builder.evidence;
     let (count, event) = evidence.replica(at).held_back.summary()?;
     builder.add(format!("{at} {}.", action(event)?), ClauseLink::Replica(at));
-    let question = format!("Why does {at} hold {} back?", counted(count, "command"));
+    let question = format!("Why does {at} defer {}?", counted(count, "command"));
     // A sealed replica proposes nothing, whatever has held the commands first.
     if change::explain(builder, at).is_some() {
         return Some(question);
     }
     let text = format!(
         "Further instances would keep the chain of dependencies growing, and none of it could execute. \
-         When it has executed, {at} proposes what it has held as one batch."
+         When it has executed, {at} proposes what it has deferred as one batch."
     );
     builder.add(text, None);
     if let Some(first) = first_open(evidence, at, event) {

@@ -147,7 +147,7 @@ pub(super) fn why_differs(
         let (text, link) = why_listed(evidence, at, id, other);
         return match more.count() {
             0 => (text, link),
-            rest => (format!("{text}; the same holds for {rest} more"), link),
+            rest => (format!("{text}; the same is true of {rest} more"), link),
         };
     }
     match largest(evidence, at, id, answer) {

@@ -55,13 +55,13 @@ fn fast(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
             _ => None,
         })
     else {
-        let text = format!("A fast quorum held {leader}'s proposal unchanged.");
+        let text = format!("A fast quorum had {leader}'s proposal unchanged.");
         builder.add(text, ClauseLink::Instance(id, None));
         builder.add("The log no longer shows which replicas.".to_owned(), None);
         return;
     };
     let text = format!(
-        "{} held {leader}'s proposal unchanged ({}), and a fast quorum needs {quorum} replicas.",
+        "{} had {leader}'s proposal unchanged ({}), and a fast quorum needs {quorum} replicas.",
         names(equal.iter()),
         count.fact.after,
     );

@@ -291,7 +291,7 @@ fn explain_recovery_progress(
         }
         Some((Rule::Q4, entry)) => (
             format!(
-                "Enough replicas hold the proposal for a fast commit (rule Q4), so {proposer} asks \
+                "Enough replicas have the proposal for a fast commit (rule Q4), so {proposer} asks \
                  for conflicting instances."
             ),
             ClauseLink::Entry(entry),

@@ -45,7 +45,7 @@ pub(super) fn explain_rule(
 fn why_kept(rule: Rule, id: InstanceId) -> String {
     let leader = id.replica;
     let held = format!(
-        "enough replicas held {leader}'s proposal unchanged for a fast commit to be possible"
+        "enough replicas had {leader}'s proposal unchanged for a fast commit to be possible"
     );
     match rule {
         Rule::Q2 => {
@@ -99,7 +99,7 @@ fn rule_evidence(
             match outside.next() {
                 Some(other) => format!(
                     "{} interferes, but neither depends on the other; a fast quorum would have \
-                     needed its leader {}, which cannot have held the proposal",
+                     needed its leader {}, which cannot have had the proposal",
                     named(evidence, other),
                     other.replica
                 ),
@@ -122,7 +122,7 @@ fn rule_evidence(
                 waits.map_or("an instance that interferes".to_owned(), |id| named(evidence, id));
             format!(
                 "the recovery of {other} waits too, and that instance has too many holders for a \
-                 fast quorum to have held {id}"
+                 fast quorum to have had {id}"
             )
         }
         Rule::W4 => format!("the command leader {leader} replied late and had not committed it"),
@@ -240,12 +240,9 @@ fn holders(evidence: Evidence<'_>, id: InstanceId, vote: RecordedChange<'_>) -> 
         findings.push(format!("{} had not pre-accepted it", names(blank)));
     }
     if !other.is_empty() {
-        findings.push(format!("{} held attributes other than the proposed ones", names(other)));
+        findings.push(format!("{} had attributes other than the proposed ones", names(other)));
     }
-    let findings = if findings.is_empty() {
-        "few replicas held it".to_owned()
-    } else {
-        findings.join(" and ")
-    };
-    format!("{findings}, so too few replicas held {leader}'s proposal for a fast commit")
+    let findings =
+        if findings.is_empty() { "few replicas had it".to_owned() } else { findings.join(" and ") };
+    format!("{findings}, so too few replicas had {leader}'s proposal for a fast commit")
 }

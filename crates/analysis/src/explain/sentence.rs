@@ -407,7 +407,7 @@ Event::SnapshotInstalled { from, number, .. } => self.add(format!(
             }
             Cause::FastQuorum { equal } => {
                 self.add(format!(
-                    "commits {what} on the fast path, because {} hold its proposal unchanged",
+                    "commits {what} on the fast path, because {} have its proposal unchanged",
                     names(equal.iter())
                 ));
             }
@@ -453,7 +453,7 @@ Event::SnapshotInstalled { from, number, .. } => self.add(format!(
         let id = change.instance;
         match SlowPathReason::of(votes, timed_out) {
             SlowPathReason::Differ => {
-                self.add("finds that no fast quorum can hold its proposal unchanged".to_owned());
+                self.add("finds that no fast quorum can have its proposal unchanged".to_owned());
             }
             SlowPathReason::TooFew => {
                 self.add("finds that too few replicas respond for a fast quorum".to_owned());

@@ -13,7 +13,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
     let leader = id.replica;
     let Some(slow) = evidence.slow_path(id) else {
         let text = format!(
-            "No fast quorum held {leader}'s proposal unchanged, so {leader} asked for votes."
+            "No fast quorum had {leader}'s proposal unchanged, so {leader} asked for votes."
         );
         builder.add(text, ClauseLink::Instance(id, None));
         builder.add("The log no longer shows the replies.".to_owned(), None);
@@ -54,7 +54,7 @@ pub(super) fn explain_slow_path(
     let quorum = evidence.0.quorums().fast();
     let text = match SlowPathReason::of(votes, *timed_out) {
         SlowPathReason::TimedOut => format!(
-            "When the fast-path timer fired, only {} held the proposal unchanged, and a fast \
+            "When the fast-path timer fired, only {} had the proposal unchanged, and a fast \
              quorum needs {quorum} replicas.",
             names(equal)
         ),
@@ -65,7 +65,7 @@ pub(super) fn explain_slow_path(
             )
         }
         SlowPathReason::TooFew => format!(
-            "A fast quorum needs {quorum} replicas. Only {} held the proposal, and {leader} does \
+            "A fast quorum needs {quorum} replicas. Only {} had the proposal, and {leader} does \
              not wait for replicas that were already silent.",
             names(equal)
         ),

@@ -33,8 +33,8 @@ pub(super) fn clause(cause: WaitCause, lasts: bool) -> String {
         WaitCause::Paused => "the cluster is paused".to_owned(),
         WaitCause::Travel(MessageKind::Commit) => format!("its Commit {is} on its way"),
         WaitCause::Travel(_) => format!("its messages {} on their way", tense("are", "were")),
-        WaitCause::HeldBack => "held back behind a conflict".to_owned(),
-        WaitCause::Change => "held back for a change of members".to_owned(),
+        WaitCause::HeldBack => "deferred behind a conflict".to_owned(),
+        WaitCause::Change => "deferred for a membership change".to_owned(),
         WaitCause::Unknown => "unknown".to_owned(),
     }
 }

@@ -85,8 +85,8 @@ fn push_run(body: &mut String, name: &str, view: &View, focus: EntryId) {
         }
         if end > FULL_RUN_MAX {
             notes.push(format!(
-                "apart from {FULL_STEPS} steps from #{focus} on and at the end, the graph changes \
-                 every {GRAPH_EVERY} steps, and the answers are those at the execution"
+                "only the last {FULL_STEPS} steps, and {FULL_STEPS} from #{focus} on, have their own graph and \
+                 answers; elsewhere the graph changes every {GRAPH_EVERY} steps"
             ));
         }
         replay_steps(&mut data, view, focus, end, push_step);

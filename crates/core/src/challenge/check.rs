@@ -18,7 +18,7 @@ impl Challenge {
         self.opening.check()?;
         let at_goal = |reason| LessonError::new(self.goal[0].line, reason);
         if start.is_solved() {
-            return Err(at_goal("the goal holds at the start"));
+            return Err(at_goal("the goal is met at the start"));
         }
         if start.left_to_itself().is_solved() {
             return Err(at_goal("the cluster reaches the goal if it just runs"));
@@ -49,7 +49,7 @@ impl Attempt {
     /// Describes the first part of the goal that does not hold.
     fn shortfall(&self) -> Option<String> {
         let (text, _) = self.goal().find(|(_, holds)| !holds)?;
-        Some(format!("after {}, \"{text}\" does not hold", counted(self.moves(), "move")))
+        Some(format!("after {}, \"{text}\" is not met", counted(self.moves(), "move")))
     }
 
     /// Returns the attempt after the cluster has delivered its messages in order, and fired its timers.

@@ -2,7 +2,7 @@
 //!
 //! A challenge is a text file in the form of a [lesson](crate::lesson). Only the steps of a run decide
 //! whether it is solved, so every way to the goal counts, and a recording proves it.
-//! `docs/challenges.md` explains how to write one.
+//! `docs/teach/write-a-challenge.md` explains how to write one.
 //!
 //! - `goal`: the parts of a goal, and its near misses.
 //! - `moves`: the moves that a challenge allows.

@@ -2,7 +2,7 @@
 //!
 //! A lesson is a readable text file. Its commands belong to the script language and run in the
 //! simulator. The run must satisfy the expectations of the lesson, including those below the
-//! choices of its questions. `docs/lessons.md` explains how to write a lesson.
+//! choices of its questions. `docs/teach/write-a-lesson.md` explains how to write a lesson.
 //!
 //! - `parse`: parses the text, before anything runs.
 //! - `markup`: lists and emphasis in the text.

@@ -64,7 +64,7 @@ impl fmt::Display for LessonReport {
             write!(f, "{}, ", counted(count, thing))?;
         }
         let questions = counted(*questions, "question");
-        write!(f, "{questions} ({answered} answered by the run): all expectations hold")
+        write!(f, "{questions} ({answered} answered by the run): all expectations are met")
     }
 }
 
@@ -184,7 +184,7 @@ fn check_choices(question: &LessonQuestion, next: Option<&Scene>) -> Result<bool
         }
         let wrong = match (choice.right, failed) {
             (true, Some(reason)) => format!("this choice is marked right, but {reason}"),
-            (false, None) => "this choice is marked wrong, but its expectations hold".to_owned(),
+            (false, None) => "this choice is marked wrong, but its expectations are met".to_owned(),
             _ => continue,
         };
         return Err(LessonError::new(choice.line, wrong));

@@ -2,17 +2,22 @@
 //! their reasons changed.
 
 use crate::lesson::Lesson;
+use epaxos_observe::text::former_names::present_wordings;
 
 impl Lesson {
     /// Returns the present index of the choice that a user has answered at a step. None if the lesson no
     /// longer has it. The second release saved only the index, without the text.
     pub fn saved_choice(&self, step: usize, index: usize, text: Option<&str>) -> Option<usize> {
         let choices = &self.steps.get(step)?.question.as_ref()?.choices;
-        let find = |text: &str| {
+        let find_worded = |text: &str| {
             let is_alike = |index: &usize| claim(&choices[*index].text) == claim(text);
             let alike: Vec<usize> = (0..choices.len()).filter(is_alike).collect();
             let same = choices.iter().position(|choice| choice.text == text);
             same.or_else(|| (alike.len() == 1).then(|| alike[0]))
+        };
+        let find = |text: &str| {
+            let reworded = || present_wordings(text).iter().find_map(|text| find_worded(text));
+            find_worded(text).or_else(reworded)
         };
         match (choices.get(index), text) {
             (Some(choice), Some(text)) if choice.text == text => Some(index),

@@ -212,7 +212,7 @@ fn cause(line: &str) -> Option<String> {
     let name = &words.first()?.text();
     let is_second = |pair: &&[&str]| pair[0].ends_with(';') && is_command(pair[1]);
     if let Some([_, second]) = written.windows(2).find(is_second) {
-        return Some(format!("a line holds one command; begin a new line before '{second}'"));
+        return Some(format!("a line has one command; begin a new line before '{second}'"));
     }
     if let Some((word, meant)) = guesses::correction(line) {
         return Some(format!("'{word}' is invalid here; did you mean {meant}?"));

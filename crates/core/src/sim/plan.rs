@@ -3,6 +3,10 @@
 //!
 //! Each run has a random subset of the kinds of faults. Runs with all of them are similar to each
 //! other, and some bugs need a particular fault to be absent (Groce et al., "Swarm testing", 2012).
+//!
+//! Some plans add server mode, low thresholds, late messages, slow disks, deferred commands, resumable snapshots, an
+//! unreliable failure detector, transactions, lists, sweeps or compactions. Some give a replica a twin that emits no
+//! events, and must behave identically.
 
 pub(super) mod choice;
 mod limits;

@@ -1,4 +1,8 @@
 //! Reduces a run with a violation to the actions that are necessary for it.
+//!
+//! The result is printed as a script. Over real gRPC, it is deterministic only until the faults end, so a later failure
+//! may not reproduce. A script cannot lose writes, create anonymous clients, propose sweeps or put replicas in server
+//! mode. `--record` omits these too, and uses the default of the threshold `remembered-writes`.
 
 use crate::sim::plan::Plan;
 use crate::sim::schedule::ScheduledAction;

@@ -8,6 +8,18 @@
 //! The order of messages, faults and timers is free. The only clock is a number that timers use. In
 //! the fault phase, a timer may fire at any time: the simulator sets the clock of its replica
 //! forward, as if that clock were fast. In the settling phase, timers fire in order of time.
+//!
+//! Besides the safety properties and the invariants of each replica, a run checks:
+//!
+//! * `durability`: no output leaves before its step is persisted, except an early proposal.
+//! * `node`: each input reaches the replica at most once, a client's batch stays together, requests for one key keep
+//!   their order, and the right client is answered.
+//! * `liveness` under permanent faults: a quarter of the runs without membership changes first repair only a majority.
+//!   Its replicas are in server mode, and each must read all keys. The first three exceptions to the documented
+//!   guarantees excuse a run.
+//! * `liveness` after all faults end: within ten virtual minutes, every instance is executed, every request is
+//!   answered, and all stores are equal. If a replica abstains from a recovery, the simulator proposes a command that
+//!   depends on the instance. A replica whose memory limit is filled by such instances cannot, and excuses the run.
 
 mod attendance;
 mod changes;

@@ -1,5 +1,8 @@
 //! Progress under a load that does not end. Other runs propose a few commands and then wait, so they
 //! cannot show a livelock.
+//!
+//! One run in 500 checks `steady-load`: no command starves for two seconds under four seconds of conflicts, with round
+//! trips up to 120 ms and possibly a crash.
 
 use std::time::Duration;
 

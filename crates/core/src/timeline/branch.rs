@@ -72,7 +72,7 @@ impl fmt::Display for Ended {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Skipped => "the monitor skipped the events that follow",
-            Self::Full => "a branch holds at most 1,000,000 steps",
+            Self::Full => "a branch has at most 1,000,000 steps",
             Self::Excerpt => "the monitor has only a part of the state of a large replica",
         })
     }

@@ -304,7 +304,7 @@ pub fn token(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
     let len = run_tree.get(branch).map_or(0, Branch::len);
     if len > TOKEN_STEPS {
         return Err(format!(
-            "a token holds {TOKEN_STEPS} steps, and the branch has {len}; use export recording FILE"
+            "a token can have {TOKEN_STEPS} steps, and the branch has {len}; use export recording FILE"
         ));
     }
     let recording = recording(run_tree, branch)?;

@@ -13,7 +13,7 @@ use epaxos_protocol::util::fnv::{OFFSET, fnv};
 /// runs with equal digests after every step are the same run, except for hash collisions.
 ///
 /// Recordings store digests, so a digest depends only on documented names and values, and not on
-/// the types of this program. `docs/recording.md` defines it.
+/// the types of this program. `docs/reference/formats.md` defines it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Digests {
     replicas: usize,
@@ -65,7 +65,7 @@ mod tests {
     use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
     use epaxos_protocol::terms::time::Time;
 
-    /// `docs/recording.md` defines this text. Stored recordings depend on it.
+    /// `docs/reference/formats.md` defines this text. Stored recordings depend on it.
     #[test]
     fn a_digest_covers_the_documented_text() {
         let replica = ReplicaId(1);

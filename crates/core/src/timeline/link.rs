@@ -91,7 +91,7 @@ impl Link {
 pub fn fragment_of(run_tree: &RunTree, branch: BranchId, at: u64) -> Result<String, String> {
     let advice = "use export recording, or reset and repeat what matters";
     if at > STEPS_MAX {
-        return Err(format!("a link holds {STEPS_MAX} steps, and this run has {at}; {advice}"));
+        return Err(format!("a link can have {STEPS_MAX} steps, and this run has {at}; {advice}"));
     }
     let len = run_tree.get(branch).map_or(0, Branch::len);
     for steps in [len, at].into_iter().filter(|steps| *steps <= STEPS_MAX) {

@@ -102,7 +102,9 @@ fn unpack<T: Encoded>(
         }
     };
     if allowance.is_exceeded {
-        return Err(format!("the {name} unpacks to more than a recording of this size may hold"));
+        return Err(format!(
+            "the {name} unpacks to more than a recording of this size may contain"
+        ));
     }
     let value = value.map_err(|reason| damaged(&reason))?;
     if fits_step(&value) { Ok(value) } else { Err(damaged("it is impossible in this step")) }

@@ -29,7 +29,7 @@ impl Refusal {
     pub(crate) fn sentence(self, kind: &str) -> String {
         match self {
             Self::Damaged => format!("the {kind} is damaged: it must be copied whole"),
-            Self::TooLarge => format!("the {kind} unpacks to more than a {kind} may hold"),
+            Self::TooLarge => format!("the {kind} unpacks to more than a {kind} may contain"),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The file format of a recording: one JSON object per line. The first line describes the cluster.
 //! Each further line is a step, with the digest of its effects. The last line holds the number of
-//! steps; it is missing if the recording was interrupted. `docs/recording.md` lists the fields.
+//! steps; it is missing if the recording was interrupted. `docs/reference/formats.md` lists the fields.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;

@@ -8,6 +8,26 @@
 //!
 //! With three replicas, the search covers all runs within these limits. With five replicas, some
 //! runs are too numerous, and the number of states is limited.
+//!
+//! | cluster | possible failures | states |
+//! |---|---|---|
+//! | three, thrifty or not | none | 167 and 1,800, all |
+//! | three | R0 is lost; R1, which leads the other write, recovers once | 34,291, all |
+//! | three | R0 is lost; R2 recovers once | 34,598, all |
+//! | five | R0 is lost before any of its messages arrives; R1 recovers once | 63,114, all |
+//! | five | R0 and R4 are lost; R1 recovers twice | 271,604, all |
+//! | five that forget keys | the leaders receive messages about their writes late; R1 recovers once | 93,965, all |
+//! | three in server mode | R0 is lost before any of its messages arrives; R2 recovers | 399, all |
+//! | three in server mode | R2 is lost; R0 recovers a write of R2 by rule D6 | 2,093, all |
+//! | three in server mode | the last two, with the leader lost at any time | 1,500,000 each, with revisits |
+//! | three, five | two replicas recover at the same time | 60,000 each |
+//!
+//! In the model that forgets keys, the clients also write a second key, and all other messages arrive at once. In the
+//! first model in server mode, R2 retransmits until it keeps its ballot. In the second, R0 matches the write from
+//! before its snapshot.
+//!
+//! To show its coverage, the search must also reach fast and slow commits, a recovered command, a no-op, and each
+//! applicable recovery rule.
 
 mod unattended;
 

@@ -48,7 +48,7 @@ fn long_a_link_to_a_long_run_ends_at_the_position() {
     assert!(run.main().len() > 3000);
     assert_eq!(open(&fragment_of(&run, BranchId::MAIN, 3000).unwrap()), Ok((3000, 3000)));
     let error = fragment_of(&run, BranchId::MAIN, 3001).unwrap_err();
-    assert!(error.starts_with("a link holds 3000 steps, and this run has 3001"), "{error}");
+    assert!(error.starts_with("a link can have 3000 steps, and this run has 3001"), "{error}");
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_huge_link_is_refused() {
     for text in ["{".repeat(1_000_001), "{}\n".repeat(3003)] {
         assert_eq!(
             open(&link_with(&text)).unwrap_err(),
-            "the link unpacks to more than a link may hold"
+            "the link unpacks to more than a link may contain"
         );
     }
 }

@@ -10,7 +10,7 @@ pub(super) fn of(result: Option<&Result<Marks, String>>) -> Vec<String> {
         Some(Ok(marks)) => {
             let unreached = marks
                 .unreached()
-                .map(|test| format!("test {} was not seen: {}", test.line, test.expected));
+                .map(|test| format!("test {} was inconclusive: {}", test.line, test.expected));
             let machine = if marks.is_passed() { None } else { of_machine(&marks.to_string()) };
             unreached.chain(machine).collect()
         }

@@ -1,8 +1,7 @@
 //! The encoding of events and of the states of replicas, for other processes and for recordings.
 //!
 //! A value is MessagePack, with the names of its fields and variants. A replica is encoded as its
-//! [image](epaxos_protocol::image). `docs/recording.md` describes the encoding, and `docs/stability.md`
-//! says how it may change.
+//! [image](epaxos_protocol::image). `docs/reference/formats.md` describes the encoding.
 
 pub use epaxos_encoding::{decode, encode, try_decode};
 

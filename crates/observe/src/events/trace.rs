@@ -1,4 +1,4 @@
-//! The trace: one line per event, as text or JSON. `docs/trace.md` lists the names, and
+//! The trace: one line per event, as text or JSON. `docs/reference/trace.md` lists the names, and
 //! [`schema`](crate::text::schema) defines them for programs.
 
 use std::fmt;
@@ -11,7 +11,7 @@ use crate::events::cluster_event::{Effect, Step, StepInput};
 use crate::events::log::Entry;
 use crate::events::results::brief;
 use crate::text::count::{counted, left_out};
-use epaxos_protocol::event::{ChangeEvent, CommandResult, Event, StatusChange};
+use epaxos_protocol::event::{Cause, ChangeEvent, CommandResult, Event, Rule, StatusChange};
 use epaxos_protocol::store::component::Component;
 use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
 use epaxos_protocol::terms::command::{Outcome, Payload};
@@ -261,7 +261,7 @@ fn fmt_event(f: &mut fmt::Formatter<'_>, replica: ReplicaId, event: &Event) -> f
             instead_of.map_or(Ok(()), |noop| write!(f, " instead of {noop}"))
         }
         Event::HeldBack { commands, cause, .. } => {
-            write!(f, "{replica} holds back {} ({cause})", Payload::Commands(commands.clone()))
+            write!(f, "{replica} defers {} ({cause})", Payload::Commands(commands.clone()))
         }
         Event::Repeated { request } => write!(f, "{replica} repeated {request}"),
         Event::Status(StatusChange { instance, to, payload: Payload::Noop, cause, .. }) => {
@@ -505,8 +505,20 @@ fn status_fields(change: &StatusChange, replicas: usize) -> Fields {
     ];
     fields.extend(attribute_fields(&change.after, replicas));
     fields.extend(change.path().map(|path| ("path", text(path))));
-    fields.push(("cause", text(&change.cause)));
+    fields.push(("cause", stored_cause(&change.cause).into()));
     fields
+}
+
+/// Returns the field `cause`. The digests of stored recordings cover it, so it says "hold" where
+/// the readable line says "have".
+fn stored_cause(cause: &Cause) -> String {
+    let text = cause.to_string();
+    match cause {
+        Cause::FastQuorum { .. } | Cause::Recovery(Rule::Q4 | Rule::Q5 | Rule::W3) => {
+            text.replace(" have ", " hold ")
+        }
+        _ => text,
+    }
 }
 
 fn result_fields(results: &[CommandResult]) -> Fields {

@@ -1,4 +1,4 @@
-//! The names and phrases in stored files of the first release: scripts, key files, traces, recordings and lessons.
+//! The names and phrases in stored files of earlier releases: scripts, key files, traces, recordings and lessons.
 
 /// The kind of thing that a name stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,8 +62,8 @@ const RENAMED: &[(Named, &str, &str)] = &[
     (Named::Phrase, "R1, somebody knows the decision", "Q1, a replica knows the decision"),
     (Named::Phrase, "R2, somebody voted", "Q2, a replica has voted"),
     (Named::Phrase, "R3, the command leader", "Q3, the command leader"),
-    (Named::Phrase, "R4, enough hold", "Q4, enough replicas hold"),
-    (Named::Phrase, "R5, too few hold", "Q5, too few replicas hold"),
+    (Named::Phrase, "R4, enough hold", "Q4, enough replicas have"),
+    (Named::Phrase, "R5, too few hold", "Q5, too few replicas have"),
     (Named::Phrase, "V1, nothing speaks against", "V1, no instance conflicts with"),
     (
         Named::Phrase,
@@ -93,7 +93,7 @@ const RENAMED: &[(Named, &str, &str)] = &[
     (
         Named::Phrase,
         "one of them had too many holders",
-        "too many replicas hold a conflicting proposal",
+        "too many replicas have a conflicting proposal",
     ),
     (Named::Phrase, "a late answer made it plain", "a late reply settles the recovery"),
 ];
@@ -115,4 +115,13 @@ impl Named {
 pub fn former_wording(line: &str) -> String {
     let reword = |line: String, (former, present)| line.replace(present, former);
     Named::Phrase.renamed().fold(line.to_owned(), reword)
+}
+
+/// Returns what a quotation in a stored lesson or answer may read like today. Such files say "hold" for a
+/// replica that has a proposal, and "hold back" for a leader that defers a command.
+pub fn present_wordings(quotation: &str) -> [String; 2] {
+    let has = quotation.replace("holds", "has").replace("hold", "have").replace("held", "had");
+    let defers =
+        quotation.replace(" back", "").replace("hold", "defer").replace("held", "deferred");
+    [has, defers]
 }

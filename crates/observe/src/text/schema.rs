@@ -1,7 +1,7 @@
 //! The schema of the trace: all events with their fields, in the order in which they are written.
 //!
 //! `epaxos-tui check` rejects lines that do not follow it. A test compares it with the tables in
-//! `docs/trace.md`, and with the lines that [`trace`](crate::events::trace) writes. A new event
+//! `docs/reference/trace.md`, and with the lines that [`trace`](crate::events::trace) writes. A new event
 //! needs an entry in [`EVENTS`] and one in that document.
 
 use std::fmt;

@@ -1,4 +1,8 @@
 //! The start of an epoch, after the drain or with a snapshot, and the messages between two epochs.
+//!
+//! A replica that is behind fetches the latest epoch that names it, also after a removal. But the only replica that has
+//! started this epoch may fail, and the previous drain may then need the fetching replica's vote. After a whole timer
+//! period without news of the latest epoch, the replica therefore follows an earlier one again.
 
 use std::sync::Arc;
 

@@ -1,9 +1,10 @@
 //! Splits a batch, so that a conflict delays only the commands that have it.
 //!
-//! An instance takes the slow path, and waits for a chain of dependencies, as a whole. A node therefore
-//! divides the requests of a batch into *parts*, and proposes each as an instance. The clean requests
-//! form the first part. The others form one part for each key, because an instance with several keys
-//! would tie their chains together.
+//! An instance takes the slow path, and waits for a chain of dependencies, as a whole. A node therefore divides the
+//! requests of a batch into *parts*, and proposes each as an instance. The clean requests form the first part. The
+//! others form one part for each key, because an instance with several keys would tie their chains together. Each
+//! instance costs CPU time, so at most eight keys get their own, or 32 while the leader defers batches. A node splits
+//! nothing while a commit takes less than 2 ms, and no batch with a list.
 //!
 //! No rule of safety is involved: the requests are concurrent, so they might have arrived in the order of
 //! their parts.

@@ -1,4 +1,8 @@
-//! Proposes a [`Sweep`] when most records of named writes belong to deleted keys.
+//! Proposes a [`Sweep`] when most deduplication records belong to deleted keys.
+//!
+//! A sweep has the form of an anonymous `del` of the empty key, which no client can send. A replica proposes one when
+//! its unmarked records exceed twice its keys plus 20,000. R1 waits for 5,000 records more than R0, R2 for 10,000 more,
+//! and so on. With fewer than 20,000 records to mark, a sweep does nothing, so a prompt retry still gets `ok`.
 
 use crate::host::step::StepInput;
 use crate::node::{MessageGate, Node, Requester};

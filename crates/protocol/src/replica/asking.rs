@@ -5,6 +5,16 @@
 //!
 //! This needs no timer: the replica asks at the end of a step that it takes anyway. In an idle cluster, the recovery
 //! comes first.
+//!
+//! * It waits for `--ask-after`, and at least the `resend` delay. `--commit-delay` raises this to twice its own time. A
+//!   request of another replica about the instance starts the wait again. The `recover` timer runs on, since the
+//!   instance may be undecided everywhere.
+//! * It asks the ballot owner first, and then the other reachable replicas in ring order. The delay doubles after every
+//!   third request, up to 5 s. A `Fetch` includes the following missing slots that the execution needs too.
+//! * It does not ask while it tries to decide the instance, fetches its row, lags, is loaded, or has a congested peer.
+//!
+//! The reply is an ordinary `Commit`, so `hold` and `delay` apply to it. The replicas of lessons and challenges do not
+//! ask, because their scripts name messages by number.
 
 use crate::replica::{Deviation, Output, Replica};
 use crate::terms::command::StateMachine;

@@ -5,6 +5,17 @@
 //! No replica repeats a Commit. A replica that restarts, or whose links were interrupted, therefore
 //! asks the others whether it has missed decisions. Otherwise it would lack them until it must
 //! execute a command that depends on them, which never happens in an idle cluster.
+//!
+//! It also asks when a peer opens another stream to it, or a heartbeat shows what it lacks:
+//!
+//! 1. It sends `Executed` with the flag *catching up*.
+//! 2. A replica with decisions beyond the reported prefixes replies with `Executed`. The reply has the last decided
+//!    slots, since a decision may not be executed yet.
+//! 3. The first reply counts. The asking replica sends `Fetch` to its sender, for each row in which it lacks decisions.
+//! 4. It receives up to 256 `Commit`s or about 1 MiB of keys and values, and then fetches the next part.
+//!
+//! A replica skips step 1 if it lacks 64 decisions or more: in all rows together according to an `Executed`, or in one
+//! row that blocks an execution.
 
 use crate::replica::{Deviation, Output, Replica};
 use crate::terms::attributes::Dependencies;

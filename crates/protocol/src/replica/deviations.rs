@@ -1,6 +1,17 @@
-//! The rules by which an [unattended](crate::replica::Options::is_unattended) replica acts differently from an attended one.
+//! The rules that only a replica in server mode ([unattended](crate::replica::Options::is_unattended)) follows.
 //!
-//! Random runs count these steps, to show that they test each rule of that mode.
+//! Deterministic simulation counts these steps, to show that it tests each rule. Three rules concern recoveries:
+//!
+//! * **A recovery keeps its ballot until a quorum has joined.** Suppose that R4 of five hears nobody, but its messages
+//!   arrive. With a new ballot every few seconds, it would end each recovery of the majority, for ever. The rule only
+//!   omits the start of a recovery, and no safety argument needs one. The replica retransmits its `Recover` to the
+//!   peers that have not joined. It does not ask the others again, since their `Nack`s would let two such replicas
+//!   outbid each other. If one of them learns the decision, its heartbeat shows that. A recovery that waits for a
+//!   conflict keeps its ballot too: with one-way links it may never hear how the conflict ends, and must not displace a
+//!   replica that does hear it.
+//! * **A leader that loses an instance to a recovery marks the peers that have not replied as silent.** Otherwise it
+//!   might propose the command to the same quorum, and lose it again, for ever.
+//! * **Rule D6 applies from the start**, and not only after the first seal.
 
 use strum::{EnumCount, IntoStaticStr, VariantArray};
 

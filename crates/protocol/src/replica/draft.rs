@@ -2,6 +2,15 @@
 //!
 //! The draft reads the keys in order. Before a command changes a key that it has not reached, it keeps the
 //! former content. The parts are therefore the same as if all had been read at the first moment.
+//!
+//! The sender of a snapshot reads each part shortly before it is requested. It estimates the number of parts, and calls
+//! a part the last one only if nothing is left to read. In epoch 0 it reads all parts at once, since the steps of
+//! stored recordings depend on their number. A sweep names no keys, so the draft reads all remaining parts before it. A
+//! crash, an installation or the start of an epoch drops the draft.
+//!
+//! A transfer survives a restart of a sender that has executed nothing more, so the sender must split its store in the
+//! same way again. The parts of a draft therefore have 1 MiB, whatever the options. In epoch 0, the receiver compares
+//! only the number of parts.
 
 use std::collections::BTreeMap;
 use std::iter::from_fn;

@@ -1,11 +1,21 @@
-//! Holding commands back, so that a chain of dependencies ends.
+//! Defers the commands of a hot key, so that a chain of dependencies ends.
 //!
-//! Under steady conflicts, each instance depends on a later one of another leader. None is ready before
-//! the last one is committed, and there is no last one. A leader therefore stops adding to a chain: it
-//! holds new commands back until its own instances in the chain are executed, and then proposes them as
-//! one batch. No rule of safety is involved, since a client might have sent these commands as late.
+//! Under steady conflicts, each instance depends on a later one of another leader. None is ready before the last one is
+//! committed, and there is no last one. A leader therefore stops adding to a chain: it defers new commands until its
+//! own instances in the chain are executed. No rule of safety is involved, since a client might have sent these
+//! commands as late.
 //!
-//! A chain stays within one key, unless a batch connects two. So there are two [causes](HeldFor).
+//! An own instance is *chained* from when it depends on an unexecuted instance of another leader until its execution. A
+//! chain stays within one key, unless a batch connects two. So there are two [causes](HeldFor) to defer a command:
+//!
+//! 1. As many chained instances as `--hold-after` permits access one of its keys. All lists count as accesses of one
+//!    key. The chain stays unexecuted while it grows, so each leader adds only a few instances for one key.
+//! 2. It has several keys, as a batch or a transaction, and such an instance has been chained for a `resend` delay.
+//!    These instances could otherwise lead the chain to another key.
+//!
+//! When a cause ends, the leader proposes its commands in as few batches as the size limits permit. If the conflict has
+//! continued, this batch alone reaches the limit. A command waits at most for the instances that were chained when it
+//! arrived. Commands that arrive together stay together, and a crash loses them like any open request.
 
 use std::collections::BTreeMap;
 

@@ -6,11 +6,14 @@
 //! pre-accept depend on all truncated ones, so the lagging replica cannot execute past its gap. It
 //! fetches a snapshot (`snapshot.rs`).
 //!
-//! A truncation must not hide a conflict from a recovery. A replica therefore extends its *fence* before
-//! it truncates without a lagging one: every instance that it leads or pre-accepts from then on
-//! depends on the instances to truncate. It truncates them only after all instances that it knew at
-//! that time are decided. Until then it can still report conflicts with those. Later proposals that
-//! it holds unchanged depend on the truncated instances.
+//! A truncation must not hide a conflict from a recovery. A replica therefore extends its *fence* before it truncates
+//! without a lagging one: every instance that it leads or pre-accepts from then on depends on the instances to
+//! truncate. It truncates them only after all instances that it knew at that time are decided. Until then it can still
+//! report conflicts with those. Later proposals that it matches depend on the truncated instances.
+//!
+//! One truncation excludes at most f replicas. Different replicas may exclude different ones, and a snapshot passes on
+//! the lagging replicas of its sender. A replica may then count more than f, but still truncates only what a majority
+//! has executed.
 
 use crate::event::{Event, Reason};
 use crate::replica::state::{Attempts, Held};

@@ -1,11 +1,15 @@
 //! Limits on the slots and `seq` values that a message may name, and on the memory for instances
 //! that are not executed.
 //!
-//! The conflict index and the execution graph trust the slots that a message names: after one
-//! PreAccept for slot 2^60, every later command on its key would wait for all slots before that
-//! one. A replica therefore ignores a message that names more than a correct peer can, as if the
-//! network had lost it. A replica that was down for a long time may receive such a message from a
-//! correct peer. It then fetches the missing instances from the sender, and accepts later messages.
+//! The conflict index and the execution graph trust the slots that a message names: after one PreAccept for slot 2^60,
+//! every later command on its key would wait for all slots before that one. A replica therefore ignores a message that
+//! names more than a correct peer can, as if the network had lost it. A replica that was down for a long time may
+//! receive such a message from a correct peer. It then fetches the missing instances from the sender, and accepts later
+//! messages. If the sender does not lead that row, the leader may be down, so the replica also sets a `recover` timer
+//! for the first undecided slot.
+//!
+//! A `seq` is too high if it exceeds the number of all permitted slots. In its own row, a replica permits only the
+//! slots that it has led.
 
 use crate::event::Reason;
 use crate::replica::{Output, Replica, require};

@@ -1,14 +1,16 @@
 //! Postponed timers under load.
 //!
-//! While thousands of instances are undecided, replies take longer than the timers of a single
-//! instance allow, although no message is lost. If a loaded replica repeated all requests and
-//! recovered all instances, the extra messages would increase the delay further. It therefore
-//! postpones both a few times while the replicas concerned are up, that is, while it has recently
-//! received a message from them. A replica that is down sends nothing, so its instances are not
-//! postponed.
+//! While thousands of instances are undecided, replies take longer than the timers of a single instance allow, although
+//! no message is lost. If a loaded replica repeated all requests and recovered all instances, the extra messages would
+//! increase the delay further. It therefore postpones both a few times while the replicas concerned are up, that is,
+//! while it has recently received a message from them. A replica that is down sends nothing, so its instances are not
+//! postponed. By default, a replica is loaded from 1,024 undecided instances on, postpones up to three times, and
+//! counts a message for 5 s.
 //!
-//! A few large commands on a slow link have the same effect. Only the host can see that, so it tells an
-//! unattended replica which peers are *congested*.
+//! A few large commands on a slow link have the same effect. Only the host can see that, so it tells a replica in
+//! server mode which peers are *congested*. Without an uncongested majority, the replica postpones the recovery of such
+//! a peer's ballots for up to a minute. A validation waits for that peer about a minute longer in each ballot. The
+//! replica also stops a fetch if the leader's own queue delivers the same decisions about as fast.
 
 use crate::replica::Replica;
 use crate::replica::state::Stage;

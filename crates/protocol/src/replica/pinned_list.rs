@@ -2,6 +2,9 @@
 //!
 //! Like a [copy](super::copy), a pinned list begins when the replica executes a list, which is ordered against all
 //! writes. From then on, it keeps the earlier content of each key that a command may write before its page is read.
+//!
+//! The list has an instance of its own. No page leaves before its answer, which waits for the disk. Pinning changes no
+//! step and no message.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;

@@ -1,5 +1,9 @@
 //! Requests of clients: which clients wait for an answer, and the outcomes of requests that a
 //! client may repeat.
+//!
+//! An anonymous request leaves no record. Its number starts at random in each process, so an answer for an earlier
+//! process never matches. The numbers start at 0 if all replicas share one process, where the durable state survives a
+//! crash.
 
 mod numbers;
 mod remembered;

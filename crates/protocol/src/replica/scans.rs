@@ -1,4 +1,8 @@
 //! [Scans](Command::is_scan): their dependencies, and what a host needs to know to propose a sweep.
+//!
+//! A scan depends on the last write of each row in the log, on all truncated instances, and on the fence. All scans
+//! write a hidden key of the conflict index, and a write depends on the instances under that key. Writes thus need no
+//! index entry for scans, and cost nothing more while nobody lists.
 
 use crate::replica::Replica;
 use crate::store::kv::Store;

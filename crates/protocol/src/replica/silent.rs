@@ -12,6 +12,15 @@
 //! A replica that receives no requests cannot reply. The leader therefore retries each silent
 //! replica from time to time, without waiting for its reply. This needs no timer: an idle cluster
 //! sends nothing.
+//!
+//! A reply or `Nack` is in time within 300 ms of a new request. For a retransmission the limit is 50 ms, since the
+//! reply may answer the first copy. A loaded leader marks replicas only at the `resend` timer. A crash loses the marks.
+//!
+//! A new `PreAccept` or `Accept` goes to:
+//!
+//! 1. as many replicas that are neither silent nor lagging as the quorum needs;
+//! 2. all silent replicas, if those are too few; otherwise only the silent ones that have had no new request for 5 s;
+//! 3. lagging replicas, if the quorum still needs more.
 
 use crate::event::Event;
 use crate::replica::{Deviation, Output, Replica};

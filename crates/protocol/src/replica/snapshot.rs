@@ -3,6 +3,26 @@
 //! The lagging replica first waits: another one may still have the decisions that it lacks. If it
 //! executes nothing more, it asks for a snapshot, part by part. `outgoing.rs` creates the
 //! snapshot, and `install.rs` installs it.
+//!
+//! 1. The receiver sends `FetchSnapshot` for part 0 to the replica that has reported the truncation, with the number of
+//!    instances that it has executed.
+//! 2. If the sender has executed more, it copies its state. Otherwise it answers with `Executed`, and the receiver
+//!    sends it the decisions that it has not reported as executed.
+//! 3. The sender answers each `FetchSnapshot` with one part of at most 1 MiB, or `--retain-bytes` if that is less. If a
+//!    part does not arrive, the receiver asks once more, and then begins again with the next replica in ring order.
+//!
+//! # Resumable transfers
+//!
+//! Asking for one part at a time suits small snapshots in the monitor. With `--resume-snapshots`, and in a replica
+//! process, a snapshot of several parts gets more time and a longer log. The conditions for its installation stay the
+//! same.
+//!
+//! * The first part is empty. The receiver then asks for four parts at a time, and keeps what it has.
+//! * It changes the sender only after 35 s without a part, or 5 s if the sender is unreachable.
+//! * The sender exceeds `--max-lag` by as much as it has sent, until the receiver has installed the snapshot and
+//!   fetched most of the rest.
+//! * After the installation, the receiver has the usual memory limit while it catches up. It fetches 1 MiB for each row
+//!   in one round trip. If the writes are faster than that, it needs another snapshot.
 
 mod install;
 mod outgoing;

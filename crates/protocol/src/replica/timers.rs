@@ -1,4 +1,11 @@
-//! Timers: repeated requests, and the timeouts of the fast path and of recovery.
+//! Timers: retransmissions, and the timeouts of the fast path and of recovery.
+//!
+//! * The base delay of `recover` is at least twice the delay of `resend`. A recovery before a thrifty leader has asked
+//!   the others would decide a no-op (rule Q3), and again for each new proposal of the command.
+//! * A replica uses this minimum for the first 3 s after a restart. The whole cluster may have stopped, so leaders may
+//!   be down and clients have already waited.
+//! * If an unknown instance blocks an execution, the replica also sets timers for up to 256 unknown instances of that
+//!   row. Otherwise each would cost its own delay.
 
 use crate::event::{Event, Timer, TimerKind};
 use crate::replica::state::Stage;

@@ -4,10 +4,27 @@
 //! Every replica executes an undecided instance after the truncated ones, with or without a dependency
 //! on them. But a recovery may have chosen a no-op *because* this replica knows a conflict, and will
 //! therefore never confirm the proposal. A replica that forgets instances thus adds them to its
-//! [fence](crate::state::durable::Durable::fence). `docs/safety.md` has the argument.
+//! [fence](crate::state::durable::Durable::fence). `docs/internals/safety.md` has the argument.
 //!
 //! A replica must never execute again what it has reported as executed. Its store must therefore
 //! survive a crash from its first report on.
+//!
+//! The retention limits count commands and bytes, not instances, since one instance may have a thousand commands. A
+//! replica truncates at least 16 instances at a time, or fewer if they are large or it retains few. If its index may
+//! have many unused keys, it also forgets the keys that only truncated instances access.
+//!
+//! # Cost of the fence
+//!
+//! A proposal that does not cover the fence of an acceptor takes the slow path. Two rules make this rare, and safety
+//! needs neither:
+//!
+//! * A leader adds all instances that it has truncated to its proposals, so `deps` names a slot in every truncated row.
+//!   These instances are executed already, and delay nothing.
+//! * A replica forgets keys only after all others, except lagging ones, have reported that they have truncated the
+//!   instances of these keys.
+//!
+//! A `PreAccept` then misses a fence only if a later report of its leader has overtaken it, or if the fence has grown
+//! for a restart, a snapshot or a lagging replica. The fast path returns when the leader has truncated as much.
 
 use crate::event::Event;
 use crate::replica::{Output, Replica};

@@ -3,6 +3,18 @@
 //! The timers alone must allow for the slowest healthy peer. The host knows more: it sees a stream break,
 //! or its probes go unanswered. The replica then does at once what its timers would do later, so a wrong
 //! report is as safe as a timer that fires early.
+//!
+//! * It treats the peer as silent, and sends an open `PreAccept` or `Accept` to the others.
+//! * If a validation has the peer in its quorum, it recovers again with another quorum.
+//! * It recovers each undecided instance whose ballot the peer owns. It waits 5 ms, plus one `fast-path` delay for each
+//!   reachable replica between the owner and itself in ring order.
+//! * When the peer becomes reachable, also after its first start, the replica sends it `Executed` so that it catches
+//!   up.
+//!
+//! Two rules prevent dueling proposers. The first `Recover` gives the instance a reachable owner, so the others return
+//! to their usual delay. So does a replica that receives a `Nack`: if only one link is cut, the owner of the higher
+//! ballot is at work. A replica that reaches no majority starts no recovery early, since it is probably the one that is
+//! cut off.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The rules of a [change of the members](crate::membership). `docs/membership.md` has their names.
+//! The rules of a [change of the members](crate::membership). `docs/internals/membership.md` has their names.
 
 use crate::state::durable::Durable;
 use crate::terms::attributes::Dependencies;

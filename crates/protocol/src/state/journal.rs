@@ -6,11 +6,13 @@
 //! several, and stores the entry before it carries out the outputs of these steps. An instance that
 //! changes several times between two entries is stored once.
 //!
-//! An entry does not contain the key-value store. It lists the executed instances, in order:
-//! applied in this order, their commands produce the same store again. A
-//! [`StoredState`](crate::replica::StoredState) does so. The order must be stored because a
-//! replica that has reported its progress cannot determine it again: an instance that is recovered
+//! An entry does not contain the key-value store. It lists the executed instances, in order: applied in this order,
+//! their commands produce the same store again. A [`StoredState`](crate::replica::StoredState) does so. The order must
+//! be stored because a replica that has reported its progress cannot determine it again: an instance that is recovered
 //! after a truncation need not depend on the truncated ones.
+//!
+//! An epoch ends and the next begins in one record. From the first membership change on, the stored state determines
+//! the number of rows, and not the configuration.
 //!
 //! # Early proposals
 //!

@@ -57,7 +57,7 @@ impl Phase {
 #[strum(serialize_all = "kebab-case")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Path {
-    /// One round trip: a fast quorum held the leader's proposal.
+    /// One round trip: a fast quorum had the leader's proposal.
     Fast,
     /// Two round trips: a majority voted for the union of the replies.
     Slow,

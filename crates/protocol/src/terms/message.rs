@@ -175,7 +175,7 @@ pub struct Conflict {
 pub struct Waiting {
     /// The instance.
     pub instance: InstanceId,
-    /// The number of replicas in the recovery quorum that hold the leader's proposal unchanged.
+    /// The number of replicas in the recovery quorum that have the leader's proposal unchanged.
     pub holders: usize,
 }
 

@@ -72,7 +72,7 @@ impl Quorums {
         self.replicas - self.failures()
     }
 
-    /// Returns N−e, the number of replicas that must hold the leader's proposal for a fast commit.
+    /// Returns N−e, the number of replicas that must have the leader's proposal for a fast commit.
     pub fn fast(self) -> usize {
         self.replicas - self.fast_failures()
     }

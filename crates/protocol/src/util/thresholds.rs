@@ -3,6 +3,12 @@
 //! A real cluster needs thousands of commands to reach most defaults. Random runs lower them, so that
 //! a few commands reach the same code. The limits of the log are in
 //! [`retention`](crate::state::retention).
+//!
+//! A test rejects any other numeric constant in the protocol that has no listed reason.
+//!
+//! The script of a failed run names its values, such as `--threshold fetch-size=2`. That option only lowers a
+//! threshold, and only for an in-process, in-memory cluster. `check` assumes the default of `remembered-writes`;
+//! otherwise use `run --check`.
 
 use std::ops::Index;
 

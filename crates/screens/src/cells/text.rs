@@ -190,7 +190,7 @@ const SHORTER: &[&[(&str, &str)]] = &[
         ("(PreAccept from ", "(from "),
         ("(Accept from ", "(from "),
         ("(Commit from ", "(from "),
-        (" hold the proposal)", ")"),
+        (" have the proposal)", ")"),
         (" accepted)", ")"),
         (" replies for a fast quorum)", " replies)"),
         ("(slow path: attributes differ)", "(attributes differ)"),

@@ -1,7 +1,7 @@
 //! The glossary: the meaning of every abbreviation, column, letter and sign on the screen.
 //!
 //! `assets/glossary.txt` is the only source. The command `glossary` and the explanation of a pane show its
-//! text. `docs/glossary.md` has the terms of the protocol and of the header.
+//! text. `docs/learn/glossary.md` has the main terms.
 
 /// An entry of the glossary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

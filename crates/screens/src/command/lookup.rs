@@ -15,6 +15,11 @@ impl Row {
         TOPICS.iter().flat_map(|topic| topic.rows)
     }
 
+    /// Returns the heading of each topic of the help, with its rows.
+    pub fn by_topic() -> impl Iterator<Item = (&'static str, &'static [Row])> {
+        TOPICS.iter().map(|topic| (topic.heading, topic.rows))
+    }
+
     /// Returns the row with this name or alias, in capital or small letters.
     pub fn named(name: &str) -> Option<&'static Row> {
         let name = name.to_ascii_lowercase();

@@ -100,7 +100,7 @@ impl Row {
     }
 
     /// Returns the name with the arguments.
-    pub(crate) fn usage(&self) -> String {
+    pub fn usage(&self) -> String {
         format!("{} {}", self.name, self.arguments).trim_end().to_owned()
     }
 
@@ -114,7 +114,8 @@ impl Row {
         self.about.is_empty()
     }
 
-    pub(crate) fn description(&self) -> &'static str {
+    /// Returns what the command does, in one line.
+    pub fn description(&self) -> &'static str {
         static SCRIPT: LazyLock<Vec<(String, String)>> = LazyLock::new(ScriptCommand::list);
         if !self.is_script() {
             return self.about;

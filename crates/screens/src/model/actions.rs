@@ -1,4 +1,5 @@
-//! What the user and the clusters do to the [`Context`](crate::model::context::Context). Each file has one topic.
+//! What the user and the clusters do to the [`Context`](crate::model::context::Context). Each file has one topic, and
+//! the files import each other without a cycle.
 
 pub(crate) mod branch_execution;
 pub(crate) mod branches;

@@ -341,7 +341,7 @@ fn agreement(
         .iter()
         .all(|other| other.attributes == first.attributes && other.payload == first.payload);
     Some(if same && cx.view().config.external {
-        Line::styled("what each replica should hold, by its messages", theme.dim())
+        Line::styled("what each replica should have, by its messages", theme.dim())
     } else if same {
         Line::styled(format!("same decision on {}/{} replicas", decided.len(), size), theme.dim())
     } else {

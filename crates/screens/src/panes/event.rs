@@ -286,15 +286,11 @@ fn describe(event: &Event) -> String {
             format!("proposed as {instance} {attributes}")
         }
         Event::HeldBack { commands, cause: HeldFor::Change, .. } => {
-            format!("holds {} back until the next epoch", Payload::Commands(commands.clone()))
+            format!("defers {} until the next epoch", Payload::Commands(commands.clone()))
         }
         Event::HeldBack { commands, behind, .. } => {
             let behind: Vec<_> = behind.iter().take(8).map(ToString::to_string).collect();
-            format!(
-                "holds {} back behind {}",
-                Payload::Commands(commands.clone()),
-                behind.join(" ")
-            )
+            format!("defers {} behind {}", Payload::Commands(commands.clone()), behind.join(" "))
         }
         Event::Repeated { request } => format!("{request} is repeated and has no effect"),
         Event::Executed { instance, payload, order, component, .. } => {

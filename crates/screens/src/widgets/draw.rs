@@ -97,7 +97,7 @@ impl Hold {
     fn mark(self, release: &Offer) -> String {
         match self {
             Self::Follows => String::new(),
-            Self::Held => format!(": view held, {}", release.text()),
+            Self::Held => format!(": view pinned, {}", release.text()),
             Self::Truncated(id) => format!(": {id} truncated, {}", release.text()),
         }
     }

@@ -66,7 +66,7 @@ fn a_challenge_is_solved_by_clicks_and_the_list_has_the_fewest_moves() {
         assert_shows(&user, "✓ put x 2 is sent before put x 1 commits");
         click(&mut user, "deliver all");
         assert_shows(&user, "Solved in 9 moves.");
-        assert_shows(&user, "R2, R3 and R4 held R2's proposal unchanged");
+        assert_shows(&user, "R2, R3 and R4 had R2's proposal unchanged");
         click(&mut user, "lessons");
         assert_shows(&user, "► ◆ Challenge: Two writes, both fast 9 moves");
     }

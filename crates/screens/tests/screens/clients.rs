@@ -125,7 +125,7 @@ fn the_list_is_bounded_keeps_the_slowest_and_stands_still_under_the_selection() 
     user.press("Esc S Down");
     let rows = user.text().lines().skip(3).take(5).collect::<String>();
     user.meanwhile(&["put newer 1", "settle"]);
-    assert_shows(&user, &["view held"]);
+    assert_shows(&user, &["view pinned"]);
     assert_eq!(user.text().lines().skip(3).take(5).collect::<String>(), rows);
     user.press("$");
     assert_shows(&user, &["►put newer 1"]);

@@ -40,7 +40,7 @@ fn slow_motion_leads_through_both_paths_to_a_recovery_in_a_branch() {
 
 #[test]
 fn the_recipe_for_a_projector_leads_to_a_branch() {
-    let page = include_str!("../../../../docs/teaching.md");
+    let page = include_str!("../../../../docs/teach/course.md");
     let (_, section) = page.split_once("## Use a projector").unwrap();
     let recipe = section.split("\n\n").find(|paragraph| paragraph.starts_with("1. ")).unwrap();
     for size in [SMALL, LARGE] {

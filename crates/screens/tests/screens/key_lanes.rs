@@ -85,7 +85,7 @@ fn a_click_shows_the_edges_of_one_instance_and_now_returns() {
     viewer.click(column, row);
     assert_eq!(viewer.user.app.context().selection.instance, Some(id));
     assert!(DrawnGraph::of(&viewer.user).unwrap().nodes.iter().any(|node| node.id == id));
-    assert_shows(&viewer.user, &["view held"]);
+    assert_shows(&viewer.user, &["view pinned"]);
     viewer.enter("run");
     viewer.glance();
     assert_shows(&viewer.user, &["┊ waiting"]);

@@ -121,7 +121,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "back" if before.shown() != Screen::Graph || offer.area.y > 3 => {
             steps(after) + 1 == steps(before)
         }
-        "back to live" | "now" => new.timeline.replay.is_none() && !text.contains("view held"),
+        "back to live" | "now" => new.timeline.replay.is_none() && !text.contains("view pinned"),
         "play" => {
             if old.has_next_step() {
                 new.playback.on
@@ -186,7 +186,9 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "observer" => new.selection.observer != old.selection.observer,
         "numbers" => after.rows_of(PaneId::Metrics).is_some(),
         "sites, numbers" => after.rows_of(PaneId::Sites).is_some(),
-        "follow" => text.matches("view held").count() < before.text().matches("view held").count(),
+        "follow" => {
+            text.matches("view pinned").count() < before.text().matches("view pinned").count()
+        }
         "trace" => after.app.screens().zoomed && after.focused() == PaneId::Trace,
         "matrix" => text.contains("┌ Component"),
         "waiting" => text.contains("┌ Waiting"),

@@ -18,7 +18,7 @@ use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, picture};
 use epaxos_testkit::size::scaled;
 
-const HELD: &str = "view held";
+const HELD: &str = "view pinned";
 
 const VIEWS: [PaneId; 4] = [PaneId::Logs, PaneId::Graph, PaneId::Trace, PaneId::Counters];
 
@@ -297,7 +297,7 @@ fn closing_an_answer_ends_only_the_selection_that_it_made() {
     let mut viewer = Viewer::new(5, SMALL, &["put x 1", "load 3/s"]);
     viewer.watch(4);
     viewer.enter("why R0.0");
-    assert!(viewer.user.text().contains("Logs: view held, [$] now"), "{}", viewer.user.text());
+    assert!(viewer.user.text().contains("Logs: view pinned, [$] now"), "{}", viewer.user.text());
     viewer.press("Esc");
     assert!(!viewer.user.text().contains(HELD), "{}", viewer.user.text());
     assert_eq!(subject(&viewer), newest_proposal(&viewer));
@@ -307,7 +307,7 @@ fn closing_an_answer_ends_only_the_selection_that_it_made() {
     viewer.enter("why R0.0");
     viewer.press("Esc");
     viewer.watch(1);
-    assert!(subject(&viewer) == clicked && viewer.user.text().contains("Logs: view held"));
+    assert!(subject(&viewer) == clicked && viewer.user.text().contains("Logs: view pinned"));
 }
 
 #[test]
@@ -316,7 +316,11 @@ fn now_and_each_action_release_a_clicked_trace_but_a_pause_does_not() {
         let mut viewer = Viewer::new(5, SMALL, &["put x 1", "pause", "put x 2"]);
         let trace = area(&viewer, PaneId::Trace);
         viewer.click(trace.x + 9, trace.y + 1);
-        assert!(viewer.user.text().contains("Trace: view held, [$] now"), "{}", viewer.user.text());
+        assert!(
+            viewer.user.text().contains("Trace: view pinned, [$] now"),
+            "{}",
+            viewer.user.text()
+        );
         viewer.enter(line);
         let stays = ["pause", "status"].contains(&line);
         assert_eq!(viewer.user.panes().of::<TracePane>().list.follow, !stays, "{line}");
@@ -332,7 +336,7 @@ fn the_way_back_from_a_held_view_stays_in_the_branch() {
     for pane in [PaneId::Logs, PaneId::Trace] {
         let rows = area(&viewer, pane);
         viewer.click(rows.x + 3, rows.y + if pane == PaneId::Logs { 2 } else { 1 });
-        let mark = viewer.user.find("view held, End follow");
+        let mark = viewer.user.find("view pinned, End follow");
         let (column, row) = mark.unwrap_or_else(|| panic!("{}", viewer.user.text()));
         viewer.click(column + 16, row);
         let text = viewer.user.text();

@@ -127,7 +127,7 @@ fn scrolling_back_stops_following_and_the_end_resumes_it() {
         place.selected,
         "the selection stays"
     );
-    assert!(user.text().contains("Space-time: view held, [$] now"));
+    assert!(user.text().contains("Space-time: view pinned, [$] now"));
     user.press("1 2");
     assert_eq!(
         user.panes().of::<SpaceTimePane>().rows.place().selected,

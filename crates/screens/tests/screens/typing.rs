@@ -52,7 +52,8 @@ fn hints(user: &User) -> String {
 #[test]
 #[ignore = "long"]
 fn long_no_example_command_does_harm_in_the_panes() {
-    let blocks = include_str!("../../../../docs/script.md").split("\n```session\n").skip(1);
+    let blocks =
+        include_str!("../../../../docs/reference/script.md").split("\n```session\n").skip(1);
     let sessions = blocks.flat_map(|block| block.lines().take_while(|line| *line != "```"));
     let mut lines: Vec<_> = sessions.filter_map(|it| it.strip_prefix("> ")).collect();
     lines.sort_unstable();

@@ -1289,7 +1289,7 @@ pub mod kv_server {
 /// Asks for a backup.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TakeRequest {}
-/// A piece of a backup file, whose format is in docs/stability.md.
+/// A piece of a backup file, whose format is in docs/reference/formats.md.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TakeResponse {
     /// The next bytes of the file.
@@ -2106,7 +2106,7 @@ pub struct UsedNumbers {
     #[prost(uint64, tag = "3")]
     pub since: u64,
 }
-/// A step from the epoch of the envelope to the next one. See docs/membership.md.
+/// A step from the epoch of the envelope to the next one. See docs/internals/membership.md.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Change {
     /// The step.
@@ -3152,7 +3152,7 @@ pub mod monitor_client {
         }
         /// Opens a session. The first request is the hello. The replica then reports its state and every
         /// event, and executes the operations of the monitor. Both sides send messages in the encoding
-        /// of docs/recording.md. A replica rejects a monitor with another version of this encoding
+        /// of docs/reference/formats.md. A replica rejects a monitor with another version of this encoding
         /// with FAILED_PRECONDITION. If a session breaks, the pause, the faults and the crash that its
         /// monitor has caused end 30 s later.
         pub async fn attach(
@@ -3200,7 +3200,7 @@ pub mod monitor_server {
             + 'static;
         /// Opens a session. The first request is the hello. The replica then reports its state and every
         /// event, and executes the operations of the monitor. Both sides send messages in the encoding
-        /// of docs/recording.md. A replica rejects a monitor with another version of this encoding
+        /// of docs/reference/formats.md. A replica rejects a monitor with another version of this encoding
         /// with FAILED_PRECONDITION. If a session breaks, the pause, the faults and the crash that its
         /// monitor has caused end 30 s later.
         async fn attach(

@@ -1,4 +1,28 @@
 //! Keeps the handshakes of a replica in step with its members.
+//!
+//! # A joining replica
+//!
+//! A joining replica obtains the cluster ID (`Roster`) in three steps:
+//!
+//! 1. It and a peer accept each other if most of their endpoints agree. Neither persists anything. It counts as
+//!    unreachable, and its rejections have no effect.
+//! 2. The membership change compares the endpoints too, so a wrong address cannot draw it into another cluster.
+//! 3. A peer reports an epoch that names it. The replica persists this peer's cluster ID before any snapshot, and
+//!    rechecks all its streams.
+//!
+//! Step 3 has a race. Suppose that R4 connects to R3 while both are joining, so its handshake has no cluster ID. R4
+//! becomes a member first, and reports the epoch on this stream. R3 must not become a member without the ID, so it
+//! drops the report and closes the stream. R4 reconnects with the ID, and R3 asks again. An in-process cluster has no
+//! foreign peers, so there any peer's ID will do.
+//!
+//! # A former member
+//!
+//! Suppose that R2 is replaced on another host while its old process still runs. The drain may need its vote, so its
+//! peers accept it until an epoch without it is established. Then they reject it as removed.
+//!
+//! By then they send only to the new endpoint, so the old process may hear nothing. They therefore close all its
+//! streams, and it learns the reason when it reconnects. It does not exit. Nor does a moved initial member, whose
+//! configuration differs only until its membership change.
 
 use std::sync::Arc;
 

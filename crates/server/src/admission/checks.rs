@@ -1,4 +1,52 @@
-//! Which peers a replica accepts. `docs/admission.md` has the argument.
+//! Which peers a replica accepts. `docs/internals/admission.md` lists the five checks.
+//!
+//! Both sides send their ID, all endpoints, their incarnation, their history and their features. A peer that lacks a
+//! feature is refused: with a peer of the oldest releases, a cluster can decide an instance twice.
+//!
+//! For example, R0 has the cluster ID (`Roster`) `a b c`, and R2 connects:
+//!
+//! | cluster ID of R2 | result |
+//! |---|---|
+//! | `a - c` | R0 accepts R2, which learns `b` |
+//! | `- - z` | R2 has lost its data, or its ID is a duplicate if the first incarnation is still connected |
+//! | `x y z` | R2 has another cluster's data |
+//!
+//! Two IDs belong to different clusters if they share no entry, and either differ in two entries or both name a
+//! majority. A cluster that has decided anything has such a majority, and two majorities intersect.
+//!
+//! A replica persists the number of its start before its first handshake. It also persists its slots and its progress
+//! reports before it reveals them, and both are monotonic. The footprint thus detects a copy of a running replica. The
+//! rejection of a moved replica includes the footprint too, so a stale copy is found before the membership change.
+//!
+//! # After a membership change
+//!
+//! A replica that has seen a membership change also sends its epoch. If either side does, the checks differ:
+//!
+//! 1. **Configuration** applies only if the cluster IDs share no entry, as at an initial member's first start.
+//!    Otherwise the IDs identify the members, since one may have missed an address change.
+//! 2. **Cluster** is unchanged. If R0 is down while all its peers are replaced, it still recognizes their cluster ID.
+//!    It connects to the endpoints that they advertise.
+//! 3. **Incarnation** applies only to initial members. If one starts empty and without `--join`, only the cluster ID
+//!    disproves its claim.
+//! 4. **Starts** are compared within one incarnation. A replacement does not inherit them.
+//! 5. **Footprint** is compared within one epoch, and only for a member that is known to have started it. Slots beyond
+//!    a cut are reused: a peer may know an old R0.7, although R0 continues with R0.6 after `cut={R0.4}`. A replica is
+//!    also stale if its epoch has regressed, or if the cut has a slot in its row that it never used.
+//!
+//! A clone of a running replica at another address then passes check 1. A peer rejects it while it is connected to a
+//! process with the same incarnation and another start. After a quick restart, that connection may belong to the
+//! previous process, so this rejection expires unless the peer renews it within 10 s.
+//!
+//! # Empty initial members of a grown cluster
+//!
+//! Initial members that have lost their disks may be a majority of their outdated configuration. They form a new
+//! cluster ID, and take the true members for strangers. Only in this case does a replica trust a foreign peer. An
+//! initial member in epoch 0 that was not restored from a backup stops serving until its next start, if it meets a peer
+//! that
+//!
+//! * is in a later epoch, with more members than this replica's configuration,
+//! * lists this replica's address, or most addresses of that configuration, and
+//! * has another incarnation for this replica in its cluster ID, or expects no initial member there.
 
 use crate::admission::peers::{Introduction, Peers};
 use crate::net::peers::handshake::Rejection;

@@ -1,8 +1,26 @@
-//! How replicas with empty data folders found a cluster. `docs/admission.md` has the argument.
+//! How replicas with empty data directories found a cluster.
 //!
-//! An empty folder may belong to a new cluster, or stand in for one that has failed to mount. Only the other members
-//! can tell. Such a replica therefore exchanges no messages until it has a roster: it takes over that of a working
-//! cluster, or makes one after a roll call of all members.
+//! An empty directory may belong to a new cluster, or stand in for a disk that has failed to mount. Only the other
+//! members can tell. Such a replica therefore exchanges no messages until it has a cluster ID (`Roster`), and its
+//! rejections count for nothing. It gets the ID in one of two ways:
+//!
+//! * **From a peer** that accepts it, and whose ID names a majority without it. That cluster exists already.
+//! * **By a roll call.** It calls every member twice, and begins the second calls after all first answers. Each member
+//!   must accept it both times, with the same incarnation.
+//!
+//! A restored directory follows the same rules. Until then, the replica stores nothing about its peers, so they may
+//! still change their directories. Under `grade`, whose proxies send no cluster ID, a replica makes no roll call.
+//!
+//! This is safe while one listed member has its data:
+//!
+//! 1. Between the two calls lies a moment at which all these incarnations exist. None of them has the ID of a working
+//!    cluster, or the caller would have taken that.
+//! 2. A replica stores the cluster ID before its first vote. So at that moment, none of them has voted in such a
+//!    cluster.
+//! 3. A member that has voted has a cluster ID, and rejects any other incarnation of an initial member. It thus blocks
+//!    each later roll call, by its rejection or by its silence.
+//!
+//! A member that stops after its second answer does no harm: it later takes the cluster ID of a peer.
 
 use crate::admission::peers::{Effect, Introduction, Peers};
 use crate::net::peers::handshake::history::Roster;

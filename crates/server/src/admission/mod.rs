@@ -9,15 +9,21 @@
 //! reject only its configuration, the configuration of the peers may be the wrong one; the replica
 //! then continues as long as enough peers accept it.
 //!
-//! The same holds for a replica with an old copy of its data ([`history`](crate::net::peers::handshake::history)). But the word of
-//! a peer counts only if this replica accepts the peer. A stranger rejects every replica of the cluster, and
-//! must not stop them. Its rejection is like one of the configuration: the majority decides.
+//! The same holds for a replica with an old copy of its data ([`history`](crate::net::peers::handshake::history)). But
+//! the word of a peer counts only if this replica accepts the peer. A stranger rejects every replica of the cluster,
+//! and must not stop them. Its rejection is like one of the configuration: the majority decides. This is safe, since no
+//! message passes between two clusters, and each needs its own majority. One replica can stop a majority only by
+//! proving that each of them is stale. They may then lack acknowledged writes.
 //!
-//! A rejected replica keeps dialling, and a peer that accepts the replica withdraws the rejection.
-//! A cluster whose replicas all restart therefore recovers, even if an old process is still up for
-//! a moment. If a majority of the replicas keeps rejecting one replica, the cluster continues
-//! without it. The replica is then [excluded](MembershipStatus::Excluded), and its process should
-//! end.
+//! A replica that has missed a membership change may look for its majority among the wrong members. It therefore also
+//! continues while an accepted peer that has seen a change is connected to it, unless it is rejected as moved. It then
+//! acts as if the rejecting peer were down, which is safe: they exchange no messages, and quorums stay the same.
+//!
+//! A rejected replica keeps dialling, and a peer that accepts the replica withdraws the rejection. A cluster whose
+//! replicas all restart therefore recovers, even if an old process is still up for a moment. If a majority of the
+//! replicas keeps rejecting one replica, the cluster continues without it. The replica is then
+//! [excluded](MembershipStatus::Excluded), and its process should end. If the configurations differ in size, the
+//! majority of the smaller one counts.
 //!
 //! `Peers` makes all these decisions, and has no I/O: see `verdicts`, `checks`, `founding` and `changes`. This
 //! file only shares it between tasks, and carries out its effects. `metadata` converts what it reads and says.

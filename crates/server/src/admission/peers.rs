@@ -254,7 +254,7 @@ impl Peers {
         (rejection.incarnation && self.check(&rejection.by).is_ok()).then_some(rejection)
     }
 
-    /// Returns the reason if this replica has an old copy of its data, or is displaced.
+    /// Returns the reason if this replica has a stale copy of its data, or is displaced.
     pub(crate) fn outdated(&self) -> Option<Trouble> {
         self.all.iter().find_map(|peer| {
             let found = peer.knows_more.as_ref().map(|own| Trouble {

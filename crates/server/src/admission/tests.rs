@@ -38,8 +38,8 @@ async fn call(from: &PeerAdmission, to: &PeerAdmission) -> Option<Admitted> {
 }
 
 const AMNESIA: &str = "R2 came back without its data; it could contradict its own votes. Start it \
-                       with its own data folder (--data), or replace it: start it with --join and an empty \
-                       folder, and run 'epaxos-tui members replace R2'.";
+                       with its own data directory (--data), or replace it: start it with --join and an empty \
+                       directory, and run 'epaxos-tui members replace R2'.";
 
 fn is_member(replica: &PeerAdmission) -> bool {
     *replica.membership().borrow() == MembershipStatus::Member

@@ -116,8 +116,8 @@ impl ReplicaHandle {
                     if is_member(&new) && is_member(&left) && new.start != left.start =>
                 {
                     return Err(format!(
-                        "{id} still runs at {old}, so its folder at {endpoint} is an old copy; stop both, and \
-                         move the folder again"
+                        "{id} still runs at {old}, so its directory at {endpoint} is a stale copy; stop both, and \
+                         move the directory again"
                     ));
                 }
                 (Ok(new), _) if is_member(&new) => match new.stale_copy() {
@@ -128,7 +128,7 @@ impl ReplicaHandle {
                 (Err(error), _) => error.to_string(),
             };
             return Err(format!(
-                "{id} does not run at {endpoint} ({why}); start it there with its data folder"
+                "{id} does not run at {endpoint} ({why}); start it there with its data directory"
             ));
         }
         Ok(())
@@ -179,7 +179,7 @@ fn check_newcomer(
     }
     Err(format!(
         "{id} at {at} waits to join another cluster, at {}; check the address, or start it with an empty \
-         folder and the configuration of this cluster",
+         directory and the configuration of this cluster",
         state.endpoints.join(" ")
     ))
 }

@@ -3,6 +3,17 @@
 //! The operator may have started them elsewhere. The configuration of this replica then has the address, or a change
 //! that is not decided yet. But the configuration may as well be outdated, and name a stranger. So no link goes there
 //! before the process has shown that it is the member.
+//!
+//! A replica asks at the address in the configuration of its own process. While it is sealed, it also asks at the one
+//! that the change wants, and at the one from which the member calls. The process there must have the member's
+//! incarnation, and this cluster's ID (`Roster`) or none yet. The address counts until the next start, or until an
+//! epoch lists another one.
+//!
+//! A stale configuration may also lead to the data directory that a move has left behind, which would start the epoch a
+//! second time. Unless a change wants its address, the process must therefore have started the present epoch. A replica
+//! skips this check if it has moved itself: it listens at its configured address, and its host lacks the one in the
+//! epoch. Its configuration is then newer than the epoch. A replica with `--listen` does not know whether it has moved,
+//! so it always checks.
 
 use std::time::Duration;
 

@@ -122,7 +122,7 @@ impl ReplicaMetrics {
             "Membership changes that this replica has followed",
             self.status.epoch,
         );
-        let help = "Time for which a membership change has held all commands back, or 0";
+        let help = "Time for which a membership change has deferred all commands, or 0";
         metrics.gauge("sealed_seconds", help, self.status.seal_wait.as_secs());
     }
 

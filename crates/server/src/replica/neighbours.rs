@@ -1,7 +1,15 @@
-//! What a replica concludes from the [pulses](crate::net::peers::pulse) of its peers.
+//! What a replica concludes from the heartbeats ([pulses](crate::net::peers::pulse)) of its peers.
 //!
-//! A link shows only whether one peer answers. The pulses also show whether that peer can answer a vote, whether
-//! a silent one is only cut off from here, and whether a decision has been lost on its way.
+//! A link shows only whether one peer answers. The heartbeats also show whether that peer can answer a vote, whether a
+//! silent one is only cut off from here, and whether a decision has been lost on its way.
+//!
+//! * **An unreachable peer serves through other links.** The replica treats it as reachable after five probe intervals.
+//!   If only the link between R0 and R1 is cut, R1 would otherwise recover each instance of R0, often as a no-op. An
+//!   older heartbeat may be from before the peer's death, so the first takeover is never delayed.
+//! * **The peer's disk has stalled.** The replica counts it as unreachable.
+//! * **The peer does not reach this replica, or does not vote.** It does not count for this replica's readiness.
+//! * **The peer has further decisions, or knows more or less about the epoch.** If that lasts for two probe intervals,
+//!   the replica catches up with it. It retries with exponential backoff up to 5 s.
 //!
 //! All of this counts rounds, and not time: if this process was stopped itself, its peers are not to blame.
 

@@ -316,7 +316,7 @@ pub enum StartError {
     /// The certificate lacks the host of the replica in the configuration.
     #[error(
         "the certificate of --tls-cert is not valid for the host {0}, so no process could connect; \
-         issue it for this configuration with 'epaxos-tui certs FOLDER --config FILE --renew'"
+         issue it for this configuration with 'epaxos-tui certs DIR --config FILE --renew'"
     )]
     CertificateHost(String),
     /// The system did not provide the random number for an incarnation.
@@ -328,7 +328,7 @@ pub enum StartError {
     /// The data folder has the state of some replicas only.
     #[error(
         "{} does not contain the state of {replica}, but that of other replicas; restore it, or \
-         use an empty folder",
+         use an empty directory",
         folder.display()
     )]
     MissingData {

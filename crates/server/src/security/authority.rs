@@ -186,7 +186,7 @@ mod tests {
         let invalid = "the certificate of --tls-cert is not valid: ";
         assert_eq!(
             error(&other_root, &own),
-            format!("{invalid}another authority has issued the certificate")
+            format!("{invalid}another CA has issued the certificate")
         );
         let Validity { now, .. } = validity();
         let expired = issue(Validity { now: now - YEAR, period: YEAR / 2 }).unwrap();

@@ -29,7 +29,7 @@ impl Expiry {
         let renew = "renew it with 'epaxos-tui certs --renew', and restart the replica";
         let ends = [
             (self.certificate, "the certificate of --tls-cert", renew),
-            (self.authority, "the authority of --tls-ca", "replace it"),
+            (self.authority, "the CA of --tls-ca", "replace it"),
         ];
         let near = ends.into_iter().filter(|(end, ..)| *end < now + NOTICE.as_secs());
         near.map(|(end, subject, advice)| {
@@ -69,7 +69,7 @@ mod tests {
         let warnings = expiry.warnings(day(71));
         let expired = "the certificate of --tls-cert expired at 1970-02-10T00:00:00Z; renew it";
         assert!(warnings[0].starts_with(expired), "{warnings:?}");
-        let authority = "the authority of --tls-ca expires at 1970-04-11T00:00:00Z; replace it";
+        let authority = "the CA of --tls-ca expires at 1970-04-11T00:00:00Z; replace it";
         assert_eq!(warnings[1], authority);
     }
 }

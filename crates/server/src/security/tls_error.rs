@@ -48,4 +48,4 @@ fn describe_alert(alert: AlertDescription) -> String {
 
 const EXPIRED: &str = "the certificate has expired";
 
-const FOREIGN: &str = "another authority has issued the certificate";
+const FOREIGN: &str = "another CA has issued the certificate";

@@ -21,10 +21,10 @@ pub struct StorageError {
 #[derive(Debug, thiserror::Error)]
 pub enum StorageCause {
     /// Another process uses the files.
-    #[error("another process uses this folder; two processes must not run as one replica")]
+    #[error("another process uses this directory; two processes must not run as one replica")]
     InUse,
     /// A file belongs to another program, or is damaged beyond recognition.
-    #[error("this is not the data of a replica, or it is damaged: {0}")]
+    #[error("this is not the data of a replica, or it is corrupt: {0}")]
     Foreign(String),
     /// A file is missing.
     #[error("the file {0} is missing; without it, the replica may have forgotten its votes")]
@@ -43,10 +43,10 @@ pub enum StorageCause {
         expected: String,
     },
     /// A part of a file has an impossible content.
-    #[error("{0}; the data is damaged")]
+    #[error("{0}; the data is corrupt")]
     Part(#[from] InvalidPart),
     /// The journal has lost records that were on the disk.
-    #[error("the journal ends after {found} of {confirmed} confirmed records; the data is damaged")]
+    #[error("the journal ends after {found} of {confirmed} confirmed records; the data is corrupt")]
     Lost {
         /// The number of records up to the first invalid one.
         found: u64,
@@ -54,11 +54,11 @@ pub enum StorageCause {
         confirmed: u64,
     },
     /// The data folder is the folder of a replica.
-    #[error("this is the folder of one replica; --data needs the folder that contains it")]
+    #[error("this is the directory of one replica; --data needs the directory that contains it")]
     NotDataFolder,
     /// The folder of a replica contains that of another one.
     #[error(
-        "it contains the data of {0} in a folder of its own; to continue from it, pass this path to --data"
+        "it contains the data of {0} in a directory of its own; to continue from it, pass this path to --data"
     )]
     Nested(String),
     /// A restore has found files of a replica.
@@ -67,10 +67,10 @@ pub enum StorageCause {
     )]
     Occupied,
     /// A restore has not completed the files.
-    #[error("a restore into this folder has not finished; wait for it, or run it again")]
+    #[error("a restore into this directory has not finished; wait for it, or run it again")]
     Restoring,
     /// The journal contradicts itself.
-    #[error("{0}; the data is damaged")]
+    #[error("{0}; the data is corrupt")]
     Journal(#[from] JournalError),
     /// The state violates an invariant of the protocol.
     #[error("{replica} cannot start from this state: {violation}")]

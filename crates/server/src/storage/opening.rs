@@ -9,6 +9,9 @@
 //!
 //! Before the plan is on the disk, the next process begins again with the old files. After that, it
 //! repeats step 2. A replica writes to the journal only after step 3.
+//!
+//! Both happen in place, without a rename: the data directory may be a mount point, and the simulated disks cover every
+//! write.
 
 use prost::Message;
 

@@ -135,7 +135,7 @@ fn version_2_tells_an_old_value_from_the_records_behind_a_damaged_one() {
     assert_eq!(history.changes_in(with_value).unwrap(), 12);
     damaged[1][usize::try_from(FIRST_POSITION).unwrap() + 20] ^= 1;
     let error = history.changes_in(damaged).unwrap_err().cause.to_string();
-    assert_eq!(error, "a record of the journal is invalid; the data is damaged");
+    assert_eq!(error, "a record of the journal is invalid; the data is corrupt");
 }
 
 #[test]
@@ -172,7 +172,8 @@ fn no_replica_is_created_inside_or_around_another() {
     let own = replica_folder(data.path(), ID);
     ReplicaStorage::open(data.path(), identity()).unwrap();
     let error = ReplicaStorage::open(&own, identity()).unwrap_err().to_string();
-    let advice = "this is the folder of one replica; --data needs the folder that contains it";
+    let advice =
+        "this is the directory of one replica; --data needs the directory that contains it";
     assert_eq!(error, format!("{}: {advice}", own.display()));
     assert!(!replica_folder(&own, ID).exists());
 

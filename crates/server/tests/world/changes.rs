@@ -120,7 +120,7 @@ fn long_a_move_with_an_old_copy_fails_and_says_why() {
             scene.machine(2).restore(copy);
             let [moved] = scene.relocate([2]).await;
             sleep(millis(pause)).await;
-            let old_copy = "R2 has an old copy of its data";
+            let old_copy = "R2 has a stale copy of its data";
             assert!(scene.apply().exit().await.unwrap_err().contains(old_copy));
             assert!(scene.trouble(moved).await.contains(old_copy));
             assert!(log::count(moved, old_copy) > 0);

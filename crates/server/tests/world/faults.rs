@@ -2,6 +2,14 @@
 //!
 //! A run permits a random part of these faults, so that some runs have many of one kind. Each fault comes
 //! after a random time, or just after the next message of a random kind.
+//!
+//! * Processes are killed, frozen or lose power, and disks stall.
+//! * Links are slow, or partitioned in one direction or both. In an eighth of the runs, open-loop load saturates one
+//!   host.
+//! * A replica starts with an empty, stale or foreign data directory, or a stale configuration.
+//! * Membership changes overlap, or are interrupted.
+//!
+//! Normal, flooding and stalled clients run meanwhile. `founding` has further faults.
 
 use std::time::Duration;
 
@@ -331,7 +339,7 @@ impl Run {
         folder.image()
     }
 
-    /// Follows a procedure of `docs/operations.md`.
+    /// Follows a procedure of `docs/operate/membership.md`.
     async fn operate(&mut self, fault: Fault, host: Host) -> Result<(), Stop> {
         let (id, config) = (self.cluster.machines[&host].id, self.config());
         match fault {

@@ -1,4 +1,8 @@
 //! Accidents around the birth of a cluster: it is interrupted, or empty replicas try to repeat it.
+//!
+//! In a quarter of the runs, initial members are stopped while they meet. In another quarter, all members but one
+//! restart with empty or restored data directories, and must neither serve nor expel the remaining one. A test shows
+//! that the runs detect a mutation in which a majority founds a cluster.
 
 use std::time::Duration;
 

@@ -1,9 +1,12 @@
 //! The real server and its clients in one thread and in virtual time, with faults that stay.
 //!
-//! `network`, `process` and `cluster` are the world. `search` plays random runs in it: `plan` and `faults`
-//! disturb a cluster, and `verdict` compares it with the `truth`. `docs/testing.md` has the properties.
+//! `network`, `process` and `cluster` are the world. `search` plays random runs in it: `plan` and `faults` disturb a
+//! cluster, and `verdict` compares it with the `truth`. `verdict` lists the properties.
 //!
 //! The other tests each play one `scene`.
+//!
+//! The runs do not use `turmoil`, which can neither freeze a process nor time out a connection. The end-to-end tests
+//! cover what they lack: TLS, the monitor and the kernel.
 
 mod changes;
 mod clients;

@@ -258,7 +258,8 @@ fn long_patient_clients_are_served_in_their_order_while_others_give_up() {
 }
 
 #[test]
-fn a_burst_crosses_each_link_once() {
+#[ignore = "long"]
+fn long_a_burst_crosses_each_link_once() {
     Links.play(default_options(3), async |scene| {
         assert_eq!(within(9000, scene.client.run(flood(0, 200, 100_000))).await, 200);
         sleep(millis(2000)).await;

@@ -19,7 +19,7 @@ use crate::plan::{one_of, random_options};
 use crate::process::Process;
 use epaxos_testkit::faulty_disk::Image;
 
-/// What a run checks. `docs/testing.md` says what each one means.
+/// What a run checks. The module `verdict` says what each one means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Property {
     Safety,

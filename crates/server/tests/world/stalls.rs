@@ -13,7 +13,8 @@ fn redials() -> usize {
 }
 
 #[test]
-fn a_stream_that_a_proxy_no_longer_forwards_is_opened_again() {
+#[ignore = "long"]
+fn long_a_stream_that_a_proxy_no_longer_forwards_is_opened_again() {
     for sides in [&[0, 1][..], &[0], &[1]] {
         play(default_options(3), async |scene| {
             scene.network.wedge(2, sides);

@@ -1,4 +1,20 @@
 //! What a cluster must do after its faults: serve while they last, and be whole again after a repair.
+//!
+//! A run first repairs only one majority, which it determines without asking any replica. It checks these properties:
+//!
+//! * `Safety`: the client history is strictly serializable, a backup matches a list, and nothing panics.
+//! * `MajorityServes`: within a minute, each replica of the majority writes, reads and lists all keys under load.
+//! * `ReadyMeansServing`: these replicas are ready, and each other one serves or is unready.
+//! * `WatchIsCurrent`: throughout the run, each watch shows a write within 15 s or has ended. At the end, it matches a
+//!   list.
+//! * `ClientsAreIsolated`: a flood of large puts neither deadlocks nor starves another client.
+//! * `CommandsTellTheTruth`: a successful command has had its stated effect, exactly once.
+//! * `Repair`: an operator who follows the manual gets a healthy cluster again.
+//!
+//! These checks begin after an overload has ended. A documented exception excuses a run only on evidence: a low
+//! `--max-lag` counts if a replica of the majority lags, and a stale copy if it has taken part. Nothing excuses a
+//! panic, or an answer that was wrong before the operator's error. A search fails if more than two runs plus 1 % are
+//! excused.
 
 use std::time::Duration;
 

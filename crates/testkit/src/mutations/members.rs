@@ -26,7 +26,7 @@ macro_rules! mutation {
     };
 }
 
-/// All of them. `docs/membership.md` has the rules that they break.
+/// All of them. `docs/internals/membership.md` has the rules that they break.
 pub const OF_CHANGES: &[Rules] = &[
     // S2 ignores earlier votes.
     mutation!("seal-ignores-votes", proposes: |_, new| new),

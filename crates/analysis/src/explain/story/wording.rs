@@ -103,7 +103,7 @@ pub(super) fn finding(rule: Rule) -> &'static str {
         Rule::Q2 => "A replica had already voted",
         Rule::Q3 => "The leader had not committed it",
         Rule::Q4 | Rule::V1 | Rule::V4 | Rule::W2 => "Nothing ruled out a fast commit",
-        Rule::Q5 => "Too few replicas held it for a fast commit",
+        Rule::Q5 => "Too few replicas had it for a fast commit",
         Rule::Q6 => "The leader might have committed the only reply",
         Rule::V2 | Rule::V3 | Rule::W1 | Rule::W3 => "A conflict ruled out a fast commit",
         Rule::W4 => "A late reply settled it",

@@ -1,5 +1,7 @@
 //! A simulated cluster that serves a monitor as a live one does: it runs by itself, at the pace of the
 //! caller's clock.
+//!
+//! The work of one frame is limited, so a busy cluster slows down, and keys still work.
 
 use std::time::Duration;
 

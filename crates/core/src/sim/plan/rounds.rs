@@ -3,6 +3,12 @@
 //! In a random order of delivery, a message is overtaken by dozens of others, but almost never by the
 //! hundreds that a cluster needs to truncate and forget an instance. A round therefore freezes some
 //! messages on purpose.
+//!
+//! 1. It freezes the messages on one link, or the messages of one instance or kind to a minority. Random actions and a
+//!    few conflicting commands follow.
+//! 2. The rest of the cluster executes up to 14 commands, and truncates. Sometimes leaders restart, or a replica
+//!    installs a snapshot.
+//! 3. The frozen messages arrive, one at a time.
 
 use fastrand::Rng;
 

@@ -1,4 +1,19 @@
-//! Which replicas of a run are unattended, and the habits of their processes.
+//! Which replicas of a run are in server mode (`unattended`), and the habits of their processes.
+//!
+//! | mode | share of the seeds | replicas in server mode |
+//! |---|---|---|
+//! | attended | 1/2 | none, as in the monitor and in scripts |
+//! | unattended | 1/4 | all, from their first step |
+//! | switching | 1/8 | all that are not paused; pauses begin and end at random |
+//! | mixed | 1/8 | some, and others after their restart, as in a rolling upgrade |
+//!
+//! Each replica does the slices of a sweep at its own random speed, so writes, retries, crashes and snapshots fall
+//! between them. The simulator also declares peers congested, takes over from stragglers, and lets clients leave, all
+//! at random.
+//!
+//! `sim` counts how often each rule of server mode has made a difference, and lists the rules that never did. Five
+//! replicas reach them all. Three almost never reach rule D6, so the model checker starts in a state that needs it. The
+//! send window, the tracking of large messages, a straggler's refusals and hedged requests need the server simulation.
 
 use fastrand::Rng;
 

@@ -2,6 +2,14 @@
 //!
 //! The run may crash any minority, but destroys no more than f members of any list that is still needed.
 //! At its end it restarts only as many replicas as these lists need. Every change must then finish.
+//!
+//! Three properties cover more than in other runs:
+//!
+//! * `agreement`: the choice of the next epoch.
+//! * `convergence`: its initial store and deduplication records, and the consistency of snapshots.
+//! * `epochs`: the cut, the incarnations, and when a removed replica stops.
+//!
+//! `tests/library/changes.rs` detects the mutations of these rules.
 
 use crate::sim::counter::Counter;
 use crate::sim::simulation::machine::Machine;

@@ -57,7 +57,7 @@ impl Simulation<'_> {
         served.inspect_err(|_| self.write_faults(&faults))?;
         if let Some(script) = &mut self.script {
             script.gap(
-                "Here the run has lasting faults and unattended replicas, which a script cannot cause.\n\
+                "Here the run has lasting faults and replicas in server mode, which a script cannot cause.\n\
                  The rest of this script may miss the violation. The seed reproduces it.",
             );
         }
@@ -71,7 +71,7 @@ impl Simulation<'_> {
             receivers.iter().for_each(|to| script.command(format_args!("cut {from} {to}")));
         }
         script.gap(
-            "This script ends before the violation. The rest needs unattended replicas and their\n\
+            "This script ends before the violation. The rest needs server mode and their\n\
              exact timers, which a script cannot cause. Only the seed reproduces it.",
         );
     }

@@ -1,4 +1,16 @@
-//! Detects repeated writes of named clients, for one key.
+//! The deduplication record of one key: it detects the retries of idempotent writes.
+//!
+//! | part of the record | limit | beyond the limit |
+//! |---|---|---|
+//! | client, number, digest, result of a transaction | the latest 100 writes | the number moves to the client's set |
+//! | for each client, the numbers of older writes | 1,000 ranges, plus one per client | its lowest two ranges merge |
+//! | the clients with a set | 1,000 | the client whose set was extended longest ago is dropped |
+//!
+//! The record also has the highest number of all dropped clients. For a client without a set, all numbers up to that
+//! one count as used.
+//!
+//! In both branches, a transaction counts as a write of the smallest key that either branch writes. All replicas thus
+//! use the same record. The record has the branch, also after a failure, and up to 1 KiB of results.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

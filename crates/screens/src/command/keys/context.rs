@@ -23,7 +23,7 @@ pub enum KeyContext {
 
 impl KeyContext {
     /// Returns the name of the context in key files.
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Always => "always",
             Self::Normal => "normal",

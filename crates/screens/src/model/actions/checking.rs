@@ -1,4 +1,7 @@
 //! Says whether an action is possible now. Lines, keys, clicks, the hints, the palette and the help all ask here.
+//!
+//! The check refuses an action that belongs elsewhere. An action that only seems to have no effect is not offered, but
+//! still performed, since a cluster may be ahead of the screen.
 
 use crate::command::action::Action;
 use crate::command::action::CourseAction;

@@ -1,5 +1,8 @@
 //! All that takes long in a run. A job says how far it is, and `cancel` ends it. A cluster executes its own long
 //! commands, such as `burst`, and reports the same about them.
+//!
+//! A replay advances in slices between two events. A search or an export is a task, which a terminal takes to a thread.
+//! A cluster advances its commands in slices too, between which `pause` and `cancel` overtake them.
 
 use crate::command::action::Action;
 use crate::model::context::run_until::RunUntil;

@@ -151,7 +151,7 @@ pub(crate) fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<P
             Event::SnapshotInstalled { from, .. } => {
                 parts.push(format!("installs {from}'s snapshot"));
             }
-            Event::HeldBack { .. } => parts.push("holds it back".to_owned()),
+            Event::HeldBack { .. } => parts.push("defers it".to_owned()),
             Event::Repeated { request } => parts.push(format!("{request} repeated")),
             // The pane 'Event' lists these. Here they would hide the outcome.
             Event::Silent { .. }

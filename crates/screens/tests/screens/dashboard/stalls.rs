@@ -121,7 +121,7 @@ fn commands_that_a_leader_holds_back_have_an_obstacle() {
         let view = cluster.view();
         assert_eq!(Obstacle::of(view).is_some(), view.series.waiting() > Some(0));
     }
-    assert!(cluster.view().trace.iter().any(|line| line.to_string().contains("holds back")));
+    assert!(cluster.view().trace.iter().any(|line| line.to_string().contains("defers")));
 }
 
 #[test]

@@ -72,9 +72,9 @@ impl RemoteCluster {
         match state {
             Ok(state) if state.is_joining() || self.ids().contains(id) => Ok(()),
             // It may belong to another cluster.
-            Ok(_) => Err(format!("{id} at {address} is not empty; {start} and an empty folder")),
+            Ok(_) => Err(format!("{id} at {address} is not empty; {start} and an empty directory")),
             Err(why) => Err(format!(
-                "{id} does not answer at {address}: {why}; {start} and an empty folder"
+                "{id} does not answer at {address}: {why}; {start} and an empty directory"
             )),
         }
     }

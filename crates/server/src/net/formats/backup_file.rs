@@ -1,4 +1,4 @@
-//! The backup file. `docs/stability.md` describes its format.
+//! The backup file. `docs/reference/formats.md` describes its format.
 
 use std::io::{self, Read, Write};
 use std::time::{Duration, SystemTime};
@@ -67,7 +67,7 @@ pub enum BackupError {
     #[error("the backup is cut short after {0} bytes; copy it again, or use another one")]
     Truncated(u64),
     /// A checksum or an item is wrong.
-    #[error("the backup is damaged before byte {0}; copy it again, or use another one")]
+    #[error("the backup is corrupt before byte {0}; copy it again, or use another one")]
     Damaged(u64),
     /// Their source has failed.
     #[error("{0}")]

@@ -193,8 +193,8 @@ pub enum Rejection {
     /// The replica has lost its log: an earlier incarnation is known.
     #[error(
         "{0} came back without its data; it could contradict its own votes. \
-         Start it with its own data folder (--data), or replace it: start it with --join and an empty \
-         folder, and run 'epaxos-tui members replace {0}'."
+         Start it with its own data directory (--data), or replace it: start it with --join and an empty \
+         directory, and run 'epaxos-tui members replace {0}'."
     )]
     Restarted(ReplicaId),
     /// Another incarnation of the replica is connected.
@@ -202,7 +202,7 @@ pub enum Rejection {
     Second(ReplicaId),
     /// The two replicas have different clusters behind them.
     #[error(
-        "{0} and {1} have the data of different clusters; check the data folder (--data) of the one \
+        "{0} and {1} have the data of different clusters; check the data directory (--data) of the one \
          that the other replicas reject"
     )]
     Stranger(ReplicaId, ReplicaId),
@@ -216,15 +216,15 @@ pub enum Rejection {
     Origin([(ReplicaId, Option<u64>); 2]),
     /// The data of the replica is older than what another replica knows about it.
     #[error(
-        "{0} has an old copy of its data: {1}. It could contradict its own votes, and takes no part. \
-         Start it with its latest data folder, or replace it: start it with --join and an empty \
-         folder, and run 'epaxos-tui members replace {0}'."
+        "{0} has a stale copy of its data: {1}. It could contradict its own votes, and takes no part. \
+         Start it with its latest data directory, or replace it: start it with --join and an empty \
+         directory, and run 'epaxos-tui members replace {0}'."
     )]
     Outdated(ReplicaId, String),
     /// This epoch is established without the replica.
     #[error(
         "{0} is no longer a member: epoch {1} has replaced or removed it. Stop this process. To add it \
-         again, start it with --join and an empty folder."
+         again, start it with --join and an empty directory."
     )]
     Removed(ReplicaId, u64),
     /// A member runs at an endpoint that the cluster does not know yet.
@@ -243,13 +243,13 @@ pub enum Rejection {
     /// A larger cluster knows another founder in the place of this one.
     #[error(
         "{0} lacks the data of its cluster, which {1} knows with more members. Start it with its own data \
-         folder, or with --join and an empty one, and run 'epaxos-tui members replace {0}'. If {1} belongs \
+         directory, or with --join and an empty one, and run 'epaxos-tui members replace {0}'. If {1} belongs \
          to a former cluster, stop that, and restart {0}."
     )]
     Displaced(ReplicaId, ReplicaId),
     /// Another process with the same data is connected.
     #[error(
-        "another process runs as {0} with a copy of the same data folder; stop this one, and delete its copy"
+        "another process runs as {0} with a copy of the same data directory; stop this one, and delete its copy"
     )]
     Copy(ReplicaId),
     /// The replica lacks these features.

@@ -4,6 +4,9 @@
 //! probes its peer with calls that the process itself must answer. A peer is *unreachable* while a dial
 //! has failed or a probe is overdue, unless its own messages still arrive. A busy peer may answer a probe
 //! late, and one behind a slow link too.
+//!
+//! A peer whose messages still arrive becomes unreachable only after this replica has had no stream to it for 1.5 s.
+//! Two such peers would otherwise outbid each other's recoveries, and keep the majority waiting.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

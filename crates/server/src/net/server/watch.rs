@@ -1,7 +1,7 @@
 //! `Kv.Watch`: a stream of the updates that the event loop offers.
 //!
-//! A watch takes nothing from the budgets, since its client may never read. It holds one update, and a replica
-//! has few watches.
+//! A watch takes nothing from the budgets, since its client may never read. It buffers one update of up to about 2 MiB,
+//! and a replica has few watches.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

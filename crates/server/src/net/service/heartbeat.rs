@@ -2,6 +2,9 @@
 //!
 //! A frozen replica cannot say that its watches are stale, and its system keeps their connections open. A client
 //! therefore asks for an empty update whenever no other one is due, and ends the watch when nothing arrives.
+//!
+//! A replica sends these only while it is ready and current, and its event loop runs. The first state may be as old as
+//! the call, so the Rust client reopens a watch that took more than 10 s to open. It gives up after three attempts.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};

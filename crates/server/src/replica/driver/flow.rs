@@ -1,4 +1,16 @@
 //! Flow control of a replica in its own process: backpressure on its clients, and acknowledgements for its links.
+//!
+//! Suppose that 4 MB of commands wait for a link of 2.5 MB/s. Their replies miss the `resend` timer, and each
+//! retransmission would make the queue longer. A replica in server mode breaks this loop in four places:
+//!
+//! * **Backpressure** (`send_window`, `backpressure`). A leader proposes only what fits its send window.
+//! * **No second copy in transit** (`in_transit`). A link tracks each message of 1 KiB or more until a heartbeat
+//!   acknowledges it, and drops its copies meanwhile. It forgets the message when the stream breaks, or after a minute
+//!   without any progress.
+//! * **Commands cross a link once** (`stream_dictionary`). An `Accept` or a `Commit` refers to the commands of an
+//!   earlier message.
+//! * **Repairs wait** (`load` in the protocol). A peer is *congested* if it serves, and a tracked message between it
+//!   and this replica is a second old.
 
 use tracing::warn;
 

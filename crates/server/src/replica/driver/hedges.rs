@@ -2,6 +2,12 @@
 //!
 //! Under overload all answers are late. If each replica proposed its copy, the load would multiply, and the answers
 //! would stay late. Replicas therefore exchange [claims](crate::net::service::claims), and the later copies wait.
+//!
+//! A request waits if a serving peer has proposed it, or received it earlier. The wait ends when the command executes,
+//! the claim ends, or the peer fails. It lasts at most the takeover timeout for each such peer, up to 5 s. Claims can
+//! be late themselves, so a request may also wait for newer ones, at most as long as a commit takes.
+//!
+//! Only unary calls of at least 1 KiB with a request ID are claimed, and a heartbeat has at most 400 claims.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -184,8 +184,8 @@ impl Driver {
         }
         if self.storage.is_some() {
             return Err(format!(
-                "{id} has a data folder, which no monitor erases; stop its process, start it with --join and \
-                 an empty folder, and admit it with 'replace {id}' or 'resize'"
+                "{id} has a data directory, which no monitor erases; stop its process, start it with --join and \
+                 an empty directory, and admit it with 'replace {id}' or 'resize'"
             ));
         }
         let is_named = host.latest_epoch().is_some_and(|epoch| epoch.names(id, incarnation));

@@ -1,7 +1,20 @@
 //! Keeps a slow minority from delaying the majority.
 //!
-//! A replica whose own commits are quick has a quick majority, whatever slows the others down. While its commands
-//! are blocked, it therefore takes over each instance that stays undecided for much longer than such a commit.
+//! Suppose that a minute of traffic waits on the links to R2, and R2 proposes a list. Its `PreAccept` arrives at once,
+//! so every later write depends on the list. But the replies take a minute. R2 is a *straggler*: it answers probes, yet
+//! blocks the others. A slow disk has the same effect. Three rules limit the damage:
+//!
+//! * **The majority takes over.** A replica whose own commits are quick has a quick majority, whatever slows the others
+//!   down. While its commands are blocked, it times the undecided instances of others. When one outlasts the takeover
+//!   timeout (`patience`), it recovers all that have this ballot: for an initial ballot, all of that leader. The
+//!   timeout is at least twice the `resend` delay, and doubles with each recovery from an instance's second one on.
+//! * **The straggler refuses requests** while it is unready for its lag, and also slow: it has no uncongested majority,
+//!   or its commits exceed the minimum timeout.
+//! * **The straggler sheds lost commands.** When a peer's `Commit` turns its instance into a no-op, it does not propose
+//!   the commands again whose clients have left.
+//!
+//! While a monitor or a topology holds, drops or delays its messages, a replica takes nothing over early, refuses
+//! nothing, and ignores the claims of hedged requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,4 +1,10 @@
 //! Proposes compactions, and does the work of a large sweep or compaction between other inputs.
+//!
+//! A replica proposes a compaction when long records take more than the room left in the quota, or when it has refused
+//! a write. The records must also take 1/64 of the quota. Compactions are at least 5 s apart, so none drops a younger
+//! write.
+//!
+//! Slices take at most half of the replica's time. It proposes no further sweep until they have ended.
 
 use std::time::Duration;
 

@@ -2,7 +2,18 @@
 //!
 //! The sweep takes effect at one moment, and only its work comes later. It visits the records in key order, and then
 //! adds the dropped numbers to the swept ones. [`RequestOutcomes::prepare`] does ahead of time what a command needs.
-//! `docs/safety.md` argues that every answer and the final state are as if all had happened at once.
+//! `docs/internals/safety.md` argues that every answer and the final state are as if all had happened at once.
+//!
+//! A slice handles 20,000 records and numbers. In these cases the replica does all remaining work at once, and so
+//! pauses for a time that grows with its store:
+//!
+//! * It needs the result for a snapshot, a backup or the next sweep, or a monitor has paused it.
+//! * The number of an idempotent write is not above its client's ceiling. A retry of one of a key's latest 100 writes
+//!   is exempt.
+//!
+//! Three related steps are not incremental either. A sweep during a snapshot or a backup first reads all their
+//! remaining parts. In epoch 0, the sender of a snapshot reads all parts at once. A replica installs a snapshot in one
+//! step.
 
 #[cfg(test)]
 mod tests;

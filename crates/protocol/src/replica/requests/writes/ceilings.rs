@@ -1,4 +1,9 @@
 //! Upper bounds for the swept numbers, known before a sweep has worked them out.
+//!
+//! A write above its client's *ceiling* cannot be a dropped one, so it need not wait for a running sweep. A ceiling
+//! covers the numbers that its client had used at the previous sweep. It also rises between sweeps, whenever a write
+//! leaves the latest 100 of a key that has a watermark. One delayed write can therefore pause a replica, if its client
+//! has since written a hot key 150 times. From about 250,000 clients on, the ceilings of other clients count too.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};

@@ -1,5 +1,8 @@
 //! Shrinks a long record in two steps. One compaction sets a watermark after its writes, and the next one drops
 //! those before the watermark. A write thus keeps its answer for the time between two compactions.
+//!
+//! The dropped numbers become swept ones. In a record that has dropped a client, they raise its highest number instead.
+//! The limit of 100 writes per key still applies.
 
 use crate::replica::requests::writes::{Older, Write, Writes};
 

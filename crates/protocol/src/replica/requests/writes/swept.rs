@@ -1,4 +1,10 @@
 //! The request numbers of the records that sweeps have dropped.
+//!
+//! A hash of its name puts each client into one of 256 groups. Each group has the limits of one key's sets, but drops
+//! the clients with the lowest numbers.
+//!
+//! A sweep keeps a record that has dropped a client, since its highest number applies to all clients. Such records are
+//! not bounded, but each needs more than 1,000 named clients that write one key.
 
 use std::collections::BTreeMap;
 

@@ -105,8 +105,8 @@ fn only_the_known_incarnation_is_admitted() {
     assert_eq!(
         Rejection::Restarted(ReplicaId(2)).to_string(),
         "R2 came back without its data; it could contradict its own votes. Start it \
-         with its own data folder (--data), or replace it: start it with --join and an empty \
-         folder, and run 'epaxos-tui members replace R2'."
+         with its own data directory (--data), or replace it: start it with --join and an empty \
+         directory, and run 'epaxos-tui members replace R2'."
     );
 }
 

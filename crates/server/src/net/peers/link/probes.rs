@@ -3,9 +3,10 @@
 //! A probe waits behind the backlog of its stream, just when fresh pulses matter most. While it is late, further
 //! ones use a second connection, the *bypass*.
 //!
-//! A proxy may keep a connection open and forward nothing, which TCP cannot detect. If the peer keeps answering on
-//! the bypass, but sends no [heartbeat](crate::net::peers::bulk) on the stream, the stream has *stalled*. That can also happen
-//! during its handshake.
+//! A proxy may keep a connection open and forward nothing, which TCP cannot detect. If the peer keeps answering on the
+//! bypass, but sends no [heartbeat](crate::net::peers::bulk) on the stream, the stream has *stalled*. The receiver
+//! sends such a heartbeat every 1.8 s, as long as any bytes arrive or it applies backpressure. After 5 s worth of
+//! answers without one, the sender opens a new stream. The handshake of a stream has the same deadline.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;

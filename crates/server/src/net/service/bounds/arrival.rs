@@ -1,13 +1,17 @@
 //! Charges the messages of a call while they arrive.
 //!
-//! All calls of a connection share its HTTP/2 window. The frames of a call that stops reading stay in it,
-//! and can stop all others (RFC 9113, section 5.2). Hence one rule: **a call stops reading only if what it
-//! waits for needs no room in its window.**
+//! All calls of a connection share its HTTP/2 flow-control window of 2 MiB. The frames of a call that stops reading
+//! stay in it, and can stop all others (RFC 9113, section 5.2). Hence one rule: **a call stops reading only if what it
+//! waits for needs no room in its window.** This excludes a deadlock: every call ends if its client reads the
+//! responses.
 //!
 //! * A call may wait for requests that have arrived whole. Their answers free their bytes.
-//! * A message takes the bytes for its whole length when it begins. It may wait for them if its connection has
-//!   no other message under way, or if all messages that wait fit into the window together.
-//! * Any other message goes on reading into a spare budget. If that is full too, its call is refused.
+//! * A message takes the bytes for its whole length when it begins. It may wait for them if its connection has no other
+//!   message under way, or if all messages that wait fit into the window together.
+//! * Any other message goes on reading into a spare budget, the overflow. If that is full too, its call is refused.
+//!
+//! A refusal needs clients that interleave messages, as Python's and Go's do, with more than 32 MiB on one connection
+//! or 64 MiB in total.
 
 use std::pin::Pin;
 use std::sync::atomic::Ordering;

@@ -1,8 +1,9 @@
 //! A budget of bytes that all connections share. A task takes a charge before it stores data, and waits
 //! if the charge does not fit. Dropping the charge returns the bytes.
 //!
-//! A connection that holds next to nothing may exceed the budget: always with a few bytes, and with one
-//! large charge while a reserve lasts. Greedy connections thus wait for each other, but modest ones pass.
+//! For fairness, each connection has a guaranteed minimum of 64 KiB. While it uses no more than that, it may also take
+//! one charge of any size from a reserve, which is half as large as the budget. Heavy connections thus wait only for
+//! each other.
 
 use std::collections::VecDeque;
 use std::pin::Pin;

@@ -1,5 +1,13 @@
 //! Admits calls, and charges the bytes of their answers.
 //!
+//! An open unary call is charged 8 KiB plus its metadata. A `ProposeStream`, health or reflection call is charged one
+//! frame more, up to 128 KiB. The first eight open calls of each connection are free, as are the calls of replicas and
+//! monitors. A client may cancel all its calls at once.
+//!
+//! A pending list is charged 64 bytes per possible key. The values of a response are already in memory, so they are
+//! charged even beyond the limit. That connection then waits, and never takes more than its own limit from the shared
+//! budget.
+//!
 //! The transport receives an answer in pieces as the client reads it, and so holds no more than one piece.
 
 use std::pin::Pin;
