@@ -485,6 +485,8 @@ proptest! {
         };
         let screen = |user: &mut User| {
             user.cx().feedback.message = None;
+            // A longer sentence may take the place of the notice, and only an event lays out the panes again.
+            user.app.update(epaxos_screens::ScreenEvent::Resize(LARGE.0, LARGE.1));
             user.text()
         };
         user.press("j");
