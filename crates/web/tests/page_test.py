@@ -313,7 +313,7 @@ class LinksAndFiles(Page):
         for fragment, message in [
             ("#at=1&run=AAAA", "the link is damaged"),
             ("#run=" + "A" * 1_000_000, "the link is too long"),
-            (link_with("{" * 50_000_000), "unpacks to more than a link may hold"),
+            (link_with("{" * 50_000_000), "unpacks to more than a link may contain"),
             (link_with('{"epaxos_recording":1,"<img src=a>":1}\n'), 'unknown field "<img src=a>"'),
             ("#lesson=<script>alert(1)</script>", "<script>alert(1)</script>"),
             ("#replicas=4%", "a cluster has 3, 5, 7 or 9 replicas"),
