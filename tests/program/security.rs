@@ -498,7 +498,7 @@ expect said: get y = 1
     });
     let report = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{output:?}");
-    assert!(report.contains("held      line 14: expect said: get y = 1"), "{report}");
+    assert!(report.contains("passed    line 14: expect said: get y = 1"), "{report}");
 
     let report = String::from_utf8_lossy(&anonymous.stdout);
     assert!(!anonymous.status.success(), "{report}");

@@ -287,7 +287,7 @@ The replicas exchange messages directly.
     let mut outputs = Vec::new();
     for _ in 0..40 {
         outputs.push(text(&grade(&[&file], &config, &[]).stdout));
-        if outputs.iter().filter(|out| out.contains("held      line 14")).count() == 2 {
+        if outputs.iter().filter(|out| out.contains("passed    line 14")).count() == 2 {
             break;
         }
     }
@@ -296,7 +296,7 @@ The replicas exchange messages directly.
         replica.wait().unwrap();
     }
     let last = outputs.last().unwrap();
-    assert!(last.contains("held      line 14: expect said: get x = 1"), "{last}");
+    assert!(last.contains("passed    line 14: expect said: get x = 1"), "{last}");
     assert!(
         last.contains(
             "STOPPED   line 20: these replicas exchange messages directly, so grade cannot control them; start them with --start"
