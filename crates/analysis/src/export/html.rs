@@ -1,7 +1,7 @@
 //! A run as one web page that needs no network.
 //!
 //! The page contains no protocol. This module replays the log, and stores for each step its texts
-//! and [what it has changed](page_data). `assets/web/run.js` adds up the changes and draws them.
+//! and what it has changed (`page_data`). `assets/web/run.js` adds up the changes and draws them.
 //!
 //! The work for a step depends on what the step has touched, and not on the length of the run. Nine tenths of it are
 //! the graph and the answers, so the middle of a long run has fewer of them.
