@@ -85,12 +85,17 @@ fn stored_lessons_and_answers_may_say_hold_for_have_and_defer() {
         ("fast-path", "} have the proposal", "} hold the proposal"),
         ("fast-path", "R4 had R4's proposal", "R4 held R4's proposal"),
         ("hot-key", "R0 defers put", "R0 holds back put"),
+        ("hot-key", "trace: R0 defers put x 6", "trace: R0 holds"),
         ("lost-disk", "defers get x until", "holds get x back until"),
     ] {
         assert!(lesson(name).contains(present), "{present}");
         let stored = lesson(name).replace(present, former);
         assert_eq!(check(&stored).err(), None, "{former}");
     }
+    // The answer says "had waited", where no release has said "held".
+    let recovery = "# T\n## S\nText.\n> pause\n> put x 1\n> drop to=R2\n> step\n> crash R0\n> wake R1\n> step all\n\
+                    expect why R0.0: had waited\nexpect no why R0.0: held waited";
+    assert_eq!(check(recovery).err(), None);
     let lesson =
         Lesson::parse("# T\n## S\nText.\n? Which?\n- no\n+ it defers them\n= So.").unwrap();
     assert_eq!(lesson.saved_choice(0, 1, Some("it holds them back")), Some(1));

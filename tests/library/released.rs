@@ -48,7 +48,7 @@ fn recordings_of_the_first_release_have_the_effects_that_they_had() {
         let end = recorded.run_tree.at(BranchId::MAIN, u64::MAX).unwrap();
         let lines = end.view().log.iter().flat_map(|entry| TraceLine::of(entry, 0));
         let lines = lines.map(|line| {
-            let line = former_wording(&line.to_string()).replace("} have the", "} hold the");
+            let line = former_wording(&line.to_string());
             // A progress report has gained this field.
             let added = line.find(" decided=").zip(line.find(" ["));
             added.map_or(line.clone(), |(start, end)| format!("{}{}", &line[..start], &line[end..]))

@@ -5,7 +5,7 @@ use std::fmt;
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::script::session::Session;
 use epaxos_observe::control::cluster::Cluster;
-use epaxos_observe::text::former_names::{former_wording, present_wordings};
+use epaxos_observe::text::former_names::{former_wording, wording_with_hold};
 
 /// A claim that a number of lines from a source contain a text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,10 +106,12 @@ impl Expectation {
                 &queried
             }
         };
-        let found = match lines.iter().filter(|line| line.contains(&self.text)).count() {
-            0 => lines.iter().filter(|line| self.quotes_former_wording_of(line)).count(),
-            found => found,
-        };
+        // A stored lesson quotes the words of the release for which it was written.
+        let wordings: [fn(&str) -> String; 3] = [str::to_owned, wording_with_hold, former_wording];
+        let mut counts = wordings
+            .iter()
+            .map(|wording| lines.iter().filter(|line| wording(line).contains(&self.text)).count());
+        let found = counts.find(|count| *count > 0).unwrap_or_default();
         let holds = match self.count {
             ExpectedCount::Some => found > 0,
             ExpectedCount::Exactly(count) => found == count,
@@ -128,13 +130,6 @@ impl Expectation {
             ExpectedCount::Some | ExpectedCount::Exactly(0) => String::new(),
         };
         Ok(Err(found + &not))
-    }
-
-    /// Returns whether the text is a part of this line in the words of an earlier release.
-    fn quotes_former_wording_of(&self, line: &str) -> bool {
-        let first_release = former_wording(line);
-        let is_quoted = |text: &String| line.contains(text) || first_release.contains(text);
-        is_quoted(&self.text) || present_wordings(&self.text).iter().any(is_quoted)
     }
 
     /// Returns the few lines of a step that share the most words with the expected text, in their

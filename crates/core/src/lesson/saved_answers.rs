@@ -2,22 +2,22 @@
 //! their reasons changed.
 
 use crate::lesson::Lesson;
-use epaxos_observe::text::former_names::present_wordings;
 
 impl Lesson {
     /// Returns the present index of the choice that a user has answered at a step. None if the lesson no
     /// longer has it. The second release saved only the index, without the text.
     pub fn saved_choice(&self, step: usize, index: usize, text: Option<&str>) -> Option<usize> {
         let choices = &self.steps.get(step)?.question.as_ref()?.choices;
-        let find_worded = |text: &str| {
+        let find = |text: &str| {
+            let reworded = REWORDED_CHOICES.iter().find(|(former, _)| *former == text);
+            // A teacher's copy of a built-in lesson still has the former words.
+            let reworded =
+                reworded.filter(|(_, present)| choices.iter().any(|own| own.text == *present));
+            let text = reworded.map_or(text, |(_, present)| present);
             let is_alike = |index: &usize| claim(&choices[*index].text) == claim(text);
             let alike: Vec<usize> = (0..choices.len()).filter(is_alike).collect();
             let same = choices.iter().position(|choice| choice.text == text);
             same.or_else(|| (alike.len() == 1).then(|| alike[0]))
-        };
-        let find = |text: &str| {
-            let reworded = || present_wordings(text).iter().find_map(|text| find_worded(text));
-            find_worded(text).or_else(reworded)
         };
         match (choices.get(index), text) {
             (Some(choice), Some(text)) if choice.text == text => Some(index),
@@ -34,6 +34,16 @@ impl Lesson {
 fn claim(choice: &str) -> &str {
     choice.split_once(", because ").map_or(choice, |(claim, _)| claim)
 }
+
+/// The built-in choices that have other words now, each with the present ones.
+const REWORDED_CHOICES: [(&str, &str); 3] = [
+    ("it holds them back", "it defers them"),
+    ("it holds the read back for the next epoch", "it defers the read for the next epoch"),
+    (
+        "nothing: only R2 knows the instance, and R2 does not hold R0's proposal",
+        "nothing: only R2 knows the instance, and R2 does not have R0's proposal",
+    ),
+];
 
 /// The built-in questions whose choices had another order in the second release: the title of the
 /// lesson, the step from 0, and the choices in that order.

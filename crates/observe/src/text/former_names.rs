@@ -62,8 +62,8 @@ const RENAMED: &[(Named, &str, &str)] = &[
     (Named::Phrase, "R1, somebody knows the decision", "Q1, a replica knows the decision"),
     (Named::Phrase, "R2, somebody voted", "Q2, a replica has voted"),
     (Named::Phrase, "R3, the command leader", "Q3, the command leader"),
-    (Named::Phrase, "R4, enough hold", "Q4, enough replicas have"),
-    (Named::Phrase, "R5, too few hold", "Q5, too few replicas have"),
+    (Named::Phrase, "R4, enough hold", "Q4, enough replicas hold"),
+    (Named::Phrase, "R5, too few hold", "Q5, too few replicas hold"),
     (Named::Phrase, "V1, nothing speaks against", "V1, no instance conflicts with"),
     (
         Named::Phrase,
@@ -93,7 +93,7 @@ const RENAMED: &[(Named, &str, &str)] = &[
     (
         Named::Phrase,
         "one of them had too many holders",
-        "too many replicas have a conflicting proposal",
+        "too many replicas hold a conflicting proposal",
     ),
     (Named::Phrase, "a late answer made it plain", "a late reply settles the recovery"),
 ];
@@ -114,14 +114,41 @@ impl Named {
 /// Returns a line of the trace, or of the output of a command, as the first release has worded it.
 pub fn former_wording(line: &str) -> String {
     let reword = |line: String, (former, present)| line.replace(present, former);
-    Named::Phrase.renamed().fold(line.to_owned(), reword)
+    Named::Phrase.renamed().fold(wording_with_hold(line), reword)
 }
 
-/// Returns what a quotation in a stored lesson or answer may read like today. Such files say "hold" for a
-/// replica that has a proposal, and "hold back" for a leader that defers a command.
-pub fn present_wordings(quotation: &str) -> [String; 2] {
-    let has = quotation.replace("holds", "has").replace("hold", "have").replace("held", "had");
-    let defers =
-        quotation.replace(" back", "").replace("hold", "defer").replace("held", "deferred");
-    [has, defers]
+/// The phrases in which later releases said "hold" of other things than messages, each with the present one.
+const WITH_HOLD: &[(&str, &str)] = &[
+    (" hold the proposal", " have the proposal"),
+    (" hold its proposal", " have its proposal"),
+    (" hold a conflicting", " have a conflicting"),
+    (" held the proposal", " had the proposal"),
+    (" held attributes", " had attributes"),
+    ("replicas held it", "replicas had it"),
+    (" held R", " had R"),
+    (" holds R", " has R"),
+    (" holds its commands back", " defers its commands"),
+    ("what it has held", "what it has deferred"),
+    ("held back behind", "deferred behind"),
+    ("held back for a change of members", "deferred for a membership change"),
+    ("the same holds for", "the same is true of"),
+];
+
+/// Returns a line as those releases have worded it.
+pub fn wording_with_hold(line: &str) -> String {
+    let reword = |line: String, (former, present): &(&str, &str)| line.replace(present, former);
+    let line = WITH_HOLD.iter().fold(line.to_owned(), reword);
+    // In a sentence, "back" follows the commands. In the trace, it precedes them.
+    for (former, present, ending) in [
+        (" holds ", " defers ", " until the next epoch"),
+        (" holds ", " defers ", ", because "),
+        (" hold ", " defer ", "?"),
+    ] {
+        if let Some((subject, rest)) = line.split_once(present)
+            && let Some((commands, rest)) = rest.split_once(ending)
+        {
+            return format!("{subject}{former}{commands} back{ending}{rest}");
+        }
+    }
+    line.replace(" defers ", " holds back ")
 }

@@ -6,7 +6,7 @@
 //! [`UiEffect`](crate::model::effect::UiEffect)s, and requests to the screen as `Navigation`.
 //!
 //! The files of `context/` have the parts of the state, and do not know the whole. The methods that
-//! change several parts are in `context/actions/`.
+//! change several parts are in `model/actions/`.
 
 mod bookmarks;
 pub mod checks;
