@@ -27,10 +27,20 @@ use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor}
 
 /// The tests that `export rust` wrote in these releases.
 #[path = "../released/e2cf38e/exported_test.rs"]
-mod exported;
+mod exported_e2cf38e;
 
 #[path = "../released/e264324a/exported_test.rs"]
-mod exported_later;
+mod exported_e264324a;
+
+#[path = "../released/f37f785b/exported_test.rs"]
+mod exported_f37f785b;
+
+/// The releases with links and a web page, oldest first.
+const WITH_PAGE: [&str; 6] =
+    ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805", "e264324a", "f37f785b"];
+
+/// Those of them that store wins.
+const WITH_WINS: &[&str] = WITH_PAGE.split_at(2).1;
 
 fn folder() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released"))
@@ -123,7 +133,7 @@ fn long_every_kind_of_step_survives_saving() {
 
 #[test]
 fn a_released_link_opens_at_its_step() {
-    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805", "e264324a"] {
+    for release in WITH_PAGE {
         let link = read(&format!("{release}/link.txt"));
         let run = OpenedRun::read("the link", link.as_bytes()).unwrap();
         assert_eq!(run.problems, [""; 0]);
@@ -148,7 +158,7 @@ fn the_progress_that_a_browser_has_stored_is_read_whole() {
             serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
         serde_json::from_str(&storage["epaxos-tui progress /site/"]).unwrap()
     };
-    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805", "e264324a"] {
+    for release in WITH_PAGE {
         let progress = &stored_by(release)["The fast path"];
         assert_eq!(progress.page, 1);
         assert_eq!(progress.answers, [(1, 1)].into());
@@ -159,7 +169,7 @@ fn the_progress_that_a_browser_has_stored_is_read_whole() {
 
 #[test]
 fn the_wins_that_a_browser_has_stored_are_read_whole() {
-    for release in ["150a180c", "db6a8805", "e264324a"] {
+    for release in WITH_WINS {
         let storage: BTreeMap<String, String> =
             serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
         let wins: Wins = serde_json::from_str(&storage["epaxos-tui wins /site/"]).unwrap();
@@ -170,7 +180,7 @@ fn the_wins_that_a_browser_has_stored_are_read_whole() {
 
 #[test]
 fn the_progress_that_a_terminal_has_stored_is_read_whole() {
-    for release in ["150a180c", "db6a8805", "e264324a"] {
+    for release in WITH_WINS {
         let state = StateFolder { path: folder().join(release), saved_runs: 0 };
         let lessons = state.load().unwrap().lessons;
         assert_eq!(lessons["A cycle, and the order of execution"].answers, [(0, 0)].into());
@@ -183,6 +193,7 @@ fn a_released_run_of_inputs_has_its_steps_its_bookmark_and_its_branch() {
     for file in [
         "db6a8805/saved-runs/run-00001799025883428027.json",
         "e264324a/saved-runs/run-00001799146290193806-piped.json",
+        "f37f785b/saved-runs/run-00001799502604333515-piped.json",
     ] {
         let (mut tree, bookmarks) =
             serde_json::from_str::<SavedRun>(&read(file)).unwrap().restore().unwrap();
@@ -192,6 +203,17 @@ fn a_released_run_of_inputs_has_its_steps_its_bookmark_and_its_branch() {
         for (branch, steps) in branches {
             assert_eq!(tree.at(branch, steps).unwrap().view().log.len(), steps);
         }
+    }
+}
+
+#[test]
+fn a_released_named_run_has_its_steps_and_its_chapters() {
+    for file in ["f37f785b/talk.json", "f37f785b/named-state/kept/talk.json"] {
+        let saved: SavedRun = serde_json::from_str(&read(file)).unwrap();
+        let (mut tree, bookmarks) = saved.restore().unwrap();
+        let chapters: Vec<_> = bookmarks.iter().map(|(name, (_, at))| (&**name, *at)).collect();
+        assert_eq!(chapters, [("one", 0), ("two", 9)]);
+        assert_eq!(tree.at(BranchId::MAIN, u64::MAX).unwrap().view().log.len(), 31);
     }
 }
 

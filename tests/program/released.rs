@@ -7,6 +7,8 @@ use std::process::Command;
 use epaxos_observe::text::former_names::Named;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::replica::standalone::stored_members;
+use predicates::prelude::PredicateBooleanExt;
+use predicates::str::contains;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -18,7 +20,8 @@ use crate::support::processes::{config, program_path};
 /// Runs the program in a folder. Returns its output, which must be a success.
 pub fn output(folder: &Path, arguments: &[&str]) -> String {
     let mut command = Command::new(program_path());
-    command.current_dir(folder).env("XDG_CONFIG_HOME", folder).args(arguments);
+    command.current_dir(folder).args(arguments);
+    command.env("XDG_CONFIG_HOME", folder).env("XDG_STATE_HOME", folder);
     let output = command.output().unwrap();
     assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
@@ -90,6 +93,8 @@ fn long_every_released_file_opens_whole() {
             ("homework", _) => check_homework(&file),
             ("epaxos-wins-1.txt", _) => check_hand_in(&run(&["learn", "--check", path])),
             ("wins.json", _) => check_wins(&file),
+            ("talk.json", _) => check_talk(scratch.path(), path),
+            ("named-state", _) => check_named_run(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
             (
@@ -143,6 +148,25 @@ fn check_wins(file: &Path) {
     monitor.env("XDG_STATE_HOME", home.path()).arg("--plain").write_stdin("hand in\n");
     let handed_in = fs::read_to_string(file.with_file_name("homework/terminal.txt")).unwrap();
     monitor.assert().success().stdout(handed_in);
+}
+
+/// The program lists the run `talk` of a state folder, and opens it by its name.
+fn check_named_run(state: &Path) {
+    let home = TempDir::new().unwrap();
+    let copy = home.path().join("epaxos-tui");
+    assert!(Command::new("cp").arg("-R").arg(state).arg(copy).status().unwrap().success());
+    let listed = output(home.path(), &["resume", "--list"]);
+    let row = listed.lines().find(|row| row.starts_with("talk "));
+    assert!(row.is_some_and(|row| row.ends_with("31 steps, 2 bookmarks")), "{listed}");
+    check_talk(home.path(), "talk");
+}
+
+/// The run opens at its first chapter, and its second one follows the first write.
+fn check_talk(home: &Path, name: &str) {
+    let mut monitor = assert_cmd::Command::new(program_path());
+    monitor.env("XDG_STATE_HOME", home).args(["resume", name]);
+    let shown = monitor.write_stdin("next-bookmark\nget x\n").assert().success();
+    shown.stdout(contains("2 of 2: two").and(contains("get x = 31")));
 }
 
 fn check_failure(file: &Path) {
