@@ -16,7 +16,6 @@ use crate::atomic;
 use crate::atomic::{AtomicFile, Readers};
 use crate::claims::OutputTarget;
 use crate::streams::Blocking;
-use epaxos_server::storage::private;
 
 pub use crate::atomic::IfExists;
 pub use crate::claims::Claim;
@@ -194,7 +193,7 @@ pub fn create_folder(path: &Path) -> Result<(), WriteError> {
 
 /// Creates a folder among the temporary files of the system, which all users share. Only its owner can open it.
 pub fn temporary_folder(prefix: &str) -> io::Result<TempDir> {
-    let permissions = Permissions::from_mode(private::FOLDER_MODE);
+    let permissions = Permissions::from_mode(0o700);
     tempfile::Builder::new().prefix(prefix).permissions(permissions).tempdir()
 }
 
