@@ -1,7 +1,7 @@
 //! Replica processes with TLS: certificates, what their owners may do, and who is rejected.
 
 use std::fs;
-use std::io::{Read, Write};
+use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
@@ -15,6 +15,7 @@ use epaxos_server::security::authority::{CertificateAuthority, KeyAndCertificate
 use epaxos_server::security::credentials::Credentials;
 use epaxos_server::security::identity::PeerIdentity;
 use hyper_util::rt::TokioIo;
+use rustix::process::Signal;
 use tempfile::TempDir;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
@@ -91,8 +92,8 @@ impl SecureConfig {
     fn put(&self, name: Option<&str>) -> Output {
         let options = name.map(|name| self.options(name));
         let options = options.iter().flatten().map(String::as_str);
-        let words = ["propose", "--config", "config.json"].into_iter().chain(options);
-        self.run(&words.chain(["put", "x", "1"]).collect::<Vec<_>>())
+        let words = ["propose", "--config", "config.json", "--at", "0", "--timeout", "2m"];
+        self.run(&words.into_iter().chain(options).chain(["put", "x", "1"]).collect::<Vec<_>>())
     }
 
     /// Issues a certificate with the authority of this folder.
@@ -140,7 +141,6 @@ impl SecureConfig {
     }
 }
 
-/// Returns a channel that uses these TLS settings.
 /// Returns a channel with TLS. Every replica has the name `localhost`.
 pub fn connect(address: &str, tls: Arc<ClientConfig>) -> Channel {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).expect("an address");
@@ -440,7 +440,32 @@ fn half_open(address: &str, first_bytes: &[u8]) -> TcpStream {
     std::thread::sleep(Duration::from_millis(1));
     let mut stream = TcpStream::connect(address).expect("the replica listens");
     stream.write_all(first_bytes).expect("the connection is open");
+    stream.set_nonblocking(true).expect("the socket accepts the option");
     stream
+}
+
+/// Whether the replica has closed a connection of [`half_open`], on which it sends nothing else.
+fn is_closed(stream: &TcpStream) -> bool {
+    !stream.peek(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
+}
+
+/// `status` makes one attempt, so it must outlast the stall in its first handshake.
+#[test]
+#[ignore = "long"]
+fn long_a_handshake_waits_for_a_busy_replica() {
+    let cluster = SecureConfig::new();
+    let replicas: Vec<_> = (0..3).map(|id| cluster.start(id)).collect();
+    for replica in &replicas {
+        replica.wait_for_line(" belongs to a cluster now");
+    }
+    replicas[0].signal(Signal::STOP);
+    let mut command = Command::new(PROGRAM);
+    command.args(["status", "--timeout", "1m", "--config"]).arg(&cluster.config);
+    let status = Process::spawn(command.args(cluster.options("operator")));
+    std::thread::sleep(Duration::from_secs(3));
+    replicas[0].signal(Signal::CONT);
+    let (_, table, _) = status.end();
+    assert_eq!(table.matches("ready").count(), 3, "{table}");
 }
 
 #[test]
@@ -452,6 +477,10 @@ fn half_open_handshakes_do_not_block_clients() {
     // Some strangers are silent. Others send the beginning of a message of 512 bytes.
     let first = [&b""[..], &[0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3]];
     let open: Vec<_> = (0..CONNECTIONS).map(|index| half_open(address, first[index % 2])).collect();
+    // The connections may still wait for the replica to accept them.
+    wait_for("the replica closes the oldest connections", || {
+        (open.iter().filter(|stream| is_closed(stream)).count() >= CONNECTIONS - 256).then_some(())
+    });
     let output = cluster.put(Some("client"));
     assert!(output.status.success(), "{output:?}");
     let bounds = replicas[0].counters()["bounds"].clone();

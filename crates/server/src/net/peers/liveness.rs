@@ -4,8 +4,8 @@
 //! therefore notices late that packets pass again. A link that closes the connection and dials
 //! again notices within `CONNECT_TIMEOUT`.
 //!
-//! That limit applies to TCP, and again to TLS. It leaves out the name lookup, which has the limits
-//! of the system: a slow name server would otherwise make every attempt fail.
+//! That limit applies to TCP. It leaves out the name lookup, which has the limits of the system: a
+//! slow name server would otherwise make every attempt fail. TLS has a longer limit of its own.
 //!
 //! The time limit concerns the remote operating system, not the remote process. While a process is
 //! stopped, its system still acknowledges data, and the connection should survive. This rules out
@@ -134,7 +134,7 @@ impl Dialer {
                 let Some(secure) = secure else { return Ok(TokioIo::new(Box::new(stream) as _)) };
                 let handshake = tls::secure(stream, uri.host().unwrap_or_default(), secure);
                 let late = |_| timed_out("the TLS handshake got no answer");
-                let stream = timeout(CONNECT_TIMEOUT, handshake).await.map_err(late)??;
+                let stream = timeout(TLS_TIMEOUT, handshake).await.map_err(late)??;
                 Ok(TokioIo::new(Box::new(stream) as _))
             }
         }))
@@ -221,6 +221,11 @@ fn watch(socket: &SockRef) -> io::Result<()> {
 /// Time limit for opening a connection. The operating system retries after one second and then less
 /// and less often, so the dialer must start again to keep trying.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Time limit for the TLS handshake, which is as long as a replica waits for its clients. Here the remote process
+/// must answer, and not only its system. A busy one would gain nothing from a new attempt, which waits behind all
+/// others. Lost packets end a handshake sooner, by the [`USER_TIMEOUT`].
+const TLS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long sent data may stay without an acknowledgement: far longer than any round trip, even if
 /// a few packets are lost.
