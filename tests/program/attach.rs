@@ -1,12 +1,16 @@
 //! Scripts on replicas that run in other processes.
 
 use std::fs;
+use std::io::Write;
 use std::path::Path;
+use std::process::Stdio;
 
 use assert_cmd::Command;
+use serde_json::Value;
 
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::processes::Process;
+use crate::support::processes::{Process, program_path};
+use epaxos_testkit::waiting::wait_for;
 
 impl ProcessCluster {
     /// Runs a script on the replicas. Returns whether it succeeds, and what it prints.
@@ -51,28 +55,44 @@ fn breakpoints_end_with_their_monitor() {
     }
 }
 
-/// A new process of a replica begins with another clock.
+/// A new process of a replica begins with another clock, and reports the state that it has loaded.
 #[test]
 #[ignore = "long"]
 fn long_the_recording_of_an_attached_run_contains_the_restart_of_a_replica() {
     let mut cluster = ProcessCluster::start(3);
-    let recording = cluster.folder.path().join("run.jsonl");
-    let (data, config) = (cluster.folder.path().join("data"), cluster.config.clone());
-    let mut restarted = None;
-    std::thread::scope(|scope| {
-        let options = ["--record", recording.to_str().expect("text")];
-        let mut replica = cluster.processes[1].take().expect("it runs");
-        let cluster = &cluster;
-        let script = "put x 1\nsettle\nsleep 4s\nput x 2 @R1\nsettle";
-        let run = scope.spawn(move || cluster.run_attached(script, &cluster.config, &options));
-        std::thread::sleep(std::time::Duration::from_secs(1));
-        replica.kill();
-        restarted = Some(Process::durable(1, &config, &data));
-        let (success, text) = run.join().expect("the script ends");
-        assert!(success && text.contains("put x 2 = ok"), "{text}");
+    let mut command = std::process::Command::new(program_path());
+    command.current_dir(cluster.folder.path()).env("XDG_STATE_HOME", cluster.folder.path());
+    command.args(["attach", "--config", "config.json", "--record", "run.jsonl"]);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut monitor = Process::with_streams(&mut command);
+    let mut input = monitor.child.stdin.take().expect("a pipe");
+    let wait = |text: &str| wait_for(text, || monitor.stdout().contains(text).then_some(()));
+
+    writeln!(input, "put x 1 @R1").unwrap();
+    wait("put x 1 = ok");
+    cluster.kill(1);
+    wait("R1 is unreachable");
+    cluster.start_replica(1);
+    wait_for("the report of the new process", || {
+        monitor.stdout().split_once("R1 is unreachable")?.1.find("R1 reports its state")
     });
-    let mut replay = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
-    replay.arg("replay").arg(&recording).arg("--check").assert().success();
+    writeln!(input, "put x 2 @R1").unwrap();
+    wait("put x 2 = ok");
+    drop(input);
+    let (status, _, errors) = monitor.end();
+    assert!(status.success(), "{errors}");
+
+    cluster.command("replay run.jsonl --check").assert().success();
+    let recording = fs::read_to_string(cluster.folder.path().join("run.jsonl")).expect("a file");
+    let steps = recording.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
+    let of_r1 = steps.filter(|step| step["replica"] == "R1").map(|step| step["event"].clone());
+    let mut story: Vec<_> = of_r1
+        .skip_while(|event| event != "propose")
+        .filter(|event| event == "propose" || event == "show")
+        .collect();
+    // A monitor that falls behind gets a further report.
+    story.dedup();
+    assert_eq!(story[..3], ["propose", "show", "propose"]);
 }
 
 /// A command for R0 must not reach R1.
@@ -80,7 +100,7 @@ fn long_the_recording_of_an_attached_run_contains_the_restart_of_a_replica() {
 fn each_replica_must_answer_at_its_own_address() {
     let cluster = ProcessCluster::start(3);
     let text = fs::read_to_string(&cluster.config).expect("a file");
-    let file: serde_json::Value = serde_json::from_str(&text).expect("a configuration");
+    let file: Value = serde_json::from_str(&text).expect("a configuration");
     let mut swapped = file["Replicas"].as_array().expect("a list").clone();
     swapped.rotate_left(1);
     let other = cluster.folder.path().join("other.json");

@@ -190,9 +190,7 @@ fn long_the_monitor_leaves_complete_files_however_it_ends() {
         terminal.wait("busy: sleep 1h");
         match end {
             End::Key => {
-                terminal.keys("\x1b");
-                // Without a pause, the terminal would combine Esc with the next key.
-                thread::sleep(Duration::from_millis(100));
+                terminal.escape();
                 terminal.keys("q");
             }
             End::Signal(signal) => {
@@ -229,6 +227,30 @@ fn lessons_and_recordings_restore_the_terminal() {
     }
 }
 
+/// Interrupts the program some time after it has this thread. Nothing shows its progress in a pipe, so an attempt
+/// without any is repeated with twice the time. Returns the standard output and the standard error.
+#[cfg(target_os = "linux")]
+fn interrupt_after_progress(
+    arguments: &[&str],
+    thread_name: &str,
+    has_progress: impl Fn(&str) -> bool,
+) -> (String, String) {
+    let mut delay = Duration::from_millis(500);
+    loop {
+        let process = Process::program(arguments);
+        process.wait_for_thread(thread_name);
+        thread::sleep(delay);
+        process.signal(Signal::INT);
+        let (exit, output, stderr) = process.end();
+        assert_eq!(in_shell(exit), Some(130), "{stderr}");
+        if has_progress(&output) {
+            return (output, stderr);
+        }
+        assert!(delay < SHORT_TIMEOUT, "no progress within {delay:?}: {output}");
+        delay *= 2;
+    }
+}
+
 #[test]
 #[cfg(target_os = "linux")]
 #[ignore = "long"]
@@ -236,12 +258,11 @@ fn long_an_interrupted_simulation_reports_its_progress() {
     for json in [false, true] {
         let mut arguments = vec!["sim", "--replicas", "3", "--seeds", "0..100_000_000"];
         arguments.extend(json.then_some("--json"));
-        let process = Process::program(&arguments);
-        process.wait_for_thread("simulation");
-        thread::sleep(Duration::from_secs(1));
-        process.signal(Signal::INT);
-        let (exit, output, stderr) = process.end();
-        assert_eq!((in_shell(exit), stderr), (Some(130), processes::advice_of_sim()), "{output}");
+        let has_runs = |output: &str| {
+            !output.contains("\"schedules\":0,") && !output.contains("interrupted after 0 of")
+        };
+        let (output, stderr) = interrupt_after_progress(&arguments, "simulation", has_runs);
+        assert_eq!(stderr, processes::advice_of_sim(), "{output}");
         if json {
             let output: Value = serde_json::from_str(&output).expect("an object");
             assert_eq!(
@@ -265,18 +286,20 @@ fn long_an_interrupted_benchmark_prints_its_results_so_far() {
     for json in [false, true] {
         let mut arguments = vec!["bench", "--duration", "1h", "--warm-up", "0s"];
         arguments.extend(json.then_some("--json"));
-        let process = Process::program(&arguments);
-        process.wait_for_thread("signals");
-        thread::sleep(Duration::from_secs(2));
-        process.signal(Signal::INT);
-        let (exit, output, stderr) = process.end();
-        assert_eq!((in_shell(exit), stderr.as_str()), (Some(130), ""), "{output}");
+        let has_answers = |output: &str| match serde_json::from_str::<Value>(output) {
+            Ok(report) => report["commit_latency"]["p50"].as_f64() > Some(0.0),
+            Err(_) => output.contains("fast "),
+        };
+        let (output, stderr) = interrupt_after_progress(&arguments, "signals", has_answers);
+        assert_eq!(stderr, "", "{output}");
         if json {
             let output: Value = serde_json::from_str(&output).expect("an object");
             assert_eq!(output["interrupted"], true);
             let throughput = output["measured"]["throughput"].as_f64().expect("a number");
-            // The throughput refers to the elapsed time, not to the planned hour.
-            assert!(throughput > 10.0, "{output}");
+            let latency = output["measured"]["latency"]["max"].as_f64().expect("a number") / 1e6;
+            // The throughput refers to the elapsed time, not to the planned hour. On a machine of any speed, many
+            // concurrent commands then get more than one answer in the time of their slowest one.
+            assert!(throughput * latency > 1.0, "{output}");
         } else {
             assert!(output.contains("\ncluster ") && output.contains("fast 100.0 %"), "{output}");
             assert!(output.lines().last().unwrap().starts_with("interrupted after "), "{output}");

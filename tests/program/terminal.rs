@@ -1,8 +1,5 @@
 //! Tests of the whole program in a pseudo-terminal, with keys and commands as a user types them.
 
-use std::thread;
-use std::time::Duration;
-
 mod attach;
 mod external;
 mod first;
@@ -88,10 +85,10 @@ impl Terminal {
         self.keys(&format!(":{command}\r\x1b"));
     }
 
-    /// Presses `q` after a pause. Right after other letters, it would count as text.
+    /// Presses `q` after F12, which has no command. Right after other letters, it would count as text, and a busy
+    /// monitor does not notice a pause between them.
     fn quit(&mut self) {
-        thread::sleep(Duration::from_millis(500));
-        self.keys("q");
+        self.keys("\x1b[24~q");
     }
 
     /// Quits a monitor whose cluster runs in other processes, and which therefore asks first.
@@ -432,12 +429,10 @@ fn find_what_if_and_run_live() {
     terminal.wait("#0 delivers no message");
     terminal.keys("\x15what-if #0 change 'put x 7' as other\r");
     terminal.wait("other is the run with this change");
-    terminal.keys("\x1b");
-    thread::sleep(Duration::from_millis(60));
+    terminal.escape();
     terminal.keys("=");
     terminal.wait("compare main other");
-    terminal.keys("\x1b");
-    thread::sleep(Duration::from_millis(60));
+    terminal.escape();
     terminal.keys("$");
     terminal.wait("2 in flight");
     terminal.quit();

@@ -74,6 +74,11 @@ impl Terminal {
         input.flush().expect("the terminal accepts keys");
     }
 
+    /// Presses Esc, in a form that cannot combine with the next key, however late the program reads it.
+    pub fn escape(&mut self) {
+        self.keys("\x1b[27u");
+    }
+
     pub fn resize(&mut self, columns: u16, rows: u16) {
         let size = PtySize { rows, cols: columns, pixel_width: 0, pixel_height: 0 };
         self.screen.lock().expect("a screen").screen_mut().set_size(cells(rows), cells(columns));

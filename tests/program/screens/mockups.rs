@@ -6,14 +6,13 @@
 
 use std::collections::VecDeque;
 use std::path::Path;
-use std::time::Duration;
 
 use epaxos_core::script::file::Script;
 use epaxos_core::script::service::ScriptRequest;
 use epaxos_core::script::service::Service;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::request::Report;
-use epaxos_observe::events::cluster_event::ClusterConfig;
+use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_screens::app::App;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::cells::theme::Theme;
@@ -40,6 +39,9 @@ struct Monitor {
     requests: UnboundedSender<ScriptRequest>,
     reports: UnboundedReceiver<Report>,
     thread: std::thread::JoinHandle<ShutdownReport>,
+    /// How many answers the replicas have sent, and how many of them have reached their clients.
+    replies: usize,
+    answers: usize,
 }
 
 impl Monitor {
@@ -51,7 +53,7 @@ impl Monitor {
         let ClusterHandle { requests, reports, thread } =
             spawn(cluster, Service::default()).expect("a thread");
         let app = App::new(config, MonitorSettings::new(Theme::Dark, key_bindings()));
-        Self { app, requests, reports, thread }
+        Self { app, requests, reports, thread, replies: 0, answers: 0 }
     }
 
     /// Sends an event to the app and executes the resulting requests. Waits for the output of each
@@ -64,7 +66,7 @@ impl Monitor {
                 let id = request.id;
                 self.requests.send(request).expect("a running cluster");
                 loop {
-                    let report = self.reports.blocking_recv().expect("a report of the cluster");
+                    let report = self.receive();
                     let is_output =
                         matches!(&report, Report::CommandOutput { request, .. } if *request == id);
                     events.push_back(ScreenEvent::Reports(vec![report]));
@@ -74,6 +76,19 @@ impl Monitor {
                 }
             }
         }
+    }
+
+    fn receive(&mut self) -> Report {
+        let report = self.reports.blocking_recv().expect("a report of the cluster");
+        match &report {
+            Report::Event(ClusterEvent::Step(step)) => {
+                let is_reply = |effect: &&Effect| matches!(effect, Effect::Reply(_));
+                self.replies += step.effects.iter().filter(is_reply).count();
+            }
+            Report::Answer(_) => self.answers += 1,
+            _ => {}
+        }
+        report
     }
 
     fn press(&mut self, keys: &str) {
@@ -90,11 +105,12 @@ impl Monitor {
             self.send(ScreenEvent::Paste(command.to_string()));
             self.press("Enter Esc");
         }
-        // Responses to clients arrive at varying times, so the snapshot excludes the last message.
-        std::thread::sleep(Duration::from_millis(200));
-        while let Ok(report) = self.reports.try_recv() {
+        // An answer reaches its client some time after the step that sends it.
+        while self.answers < self.replies {
+            let report = self.receive();
             self.send(ScreenEvent::Reports(vec![report]));
         }
+        // The order of the answers varies, so the snapshot excludes the last message.
         self.app.monitor_mut().context_mut().feedback.message = None;
     }
 

@@ -1,8 +1,5 @@
 //! Follows `docs/learn/tour.md` key by key.
 
-use std::thread;
-use std::time::Duration;
-
 use super::Terminal;
 
 /// A row of the tour.
@@ -76,10 +73,10 @@ fn long_a_new_user_can_follow_the_tour() {
                 terminal.quit();
                 continue;
             }
-            terminal.keys(&keys);
-            // Without a pause, the terminal would combine Esc with the next key.
             if keys == "\x1b" {
-                thread::sleep(Duration::from_millis(60));
+                terminal.escape();
+            } else {
+                terminal.keys(&keys);
             }
         }
         for text in expected {
