@@ -79,7 +79,7 @@ proptest! {
     #![proptest_config(cases(48))]
 
     #[test]
-    fn a_branch_is_restored_from_a_recording_and_a_token(actions in actions(80)) {
+    fn scaled_a_branch_is_restored_from_a_recording_and_a_token(actions in actions(80)) {
         let (run_tree, cluster) = run(&actions);
         let text = recording(&run_tree, BranchId::MAIN).expect("the branch can be written");
         let mut recorded = Recorded::read(&text).expect("a recording");
@@ -96,7 +96,7 @@ proptest! {
 
     /// A script has the same messages at the same times, whatever faults the run has.
     #[test]
-    fn a_branch_is_restored_from_a_script(
+    fn scaled_a_branch_is_restored_from_a_script(
         actions in actions(80),
         position in any::<prop::sample::Index>(),
         lost in any::<bool>(),
@@ -112,7 +112,7 @@ proptest! {
 
     /// Any text with the prefix of a token is either read or rejected.
     #[test]
-    fn a_damaged_token_is_rejected(token in "epaxos:[A-Za-z0-9_-]{0,80}") {
+    fn scaled_a_damaged_token_is_rejected(token in "epaxos:[A-Za-z0-9_-]{0,80}") {
         if let Ok(text) = of_token(&token) {
             prop_assert!(Recorded::read(&text).is_err());
         }

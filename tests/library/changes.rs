@@ -156,7 +156,7 @@ fn a_read_that_waits_twice_is_proposed_once() {
 }
 
 #[test]
-fn every_mutation_is_detected() {
+fn scaled_every_mutation_is_detected() {
     for &(name, replicas, seed, property) in sample(DETECTED) {
         assert_eq!(violated(&Rules::STANDARD, replicas, seed), None, "seed {seed}");
         assert_eq!(violated(mutation(name), replicas, seed), Some(property), "{name}");

@@ -473,7 +473,7 @@ proptest::proptest! {
     /// The checker either rejects a damaged trace with an error message or checks it. It never
     /// panics.
     #[test]
-    fn a_damaged_trace_is_checked_or_rejected(
+    fn scaled_a_damaged_trace_is_checked_or_rejected(
         edits in proptest::collection::vec((0..200usize, 0..12usize, 0..14usize), 1..6),
     ) {
         let values = [

@@ -192,7 +192,7 @@ fn messages(replicas: usize, asked: Asked, conflict: Conflict) -> (f64, f64) {
 const MESSAGES_COUNTED: usize = 2_000;
 
 #[test]
-fn messages_and_bytes_per_command_are_within_their_limits() {
+fn scaled_messages_and_bytes_per_command_are_within_their_limits() {
     let (mut exceeded, mut limits) = (Vec::new(), String::new());
     println!(
         "{:>3}{:>7}{:>10}{:>10}{:>9}{:>9}{:>9}",

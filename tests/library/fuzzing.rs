@@ -138,7 +138,7 @@ fn changed(inputs: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
 }
 
 #[test]
-fn changed_data_files_cause_no_panic() {
+fn scaled_changed_data_files_cause_no_panic() {
     let (inputs, mut rng) = (data_files(), Rng::with_seed(0));
     assert!(inputs.iter().all(|input| targets::data_files(input)));
     let valid =
@@ -147,7 +147,7 @@ fn changed_data_files_cause_no_panic() {
 }
 
 #[test]
-fn changed_tokens_backups_and_histories_cause_no_panic() {
+fn scaled_changed_tokens_backups_and_histories_cause_no_panic() {
     let mut rng = Rng::with_seed(0);
     let mut run = |inputs: Vec<Vec<u8>>, target: fn(&[u8]) -> bool| {
         assert!(inputs.iter().all(|input| target(input)));

@@ -151,7 +151,7 @@ fn with_line(text: &str, number: usize, line: &str) -> String {
 
 /// Each expectation of each lesson depends on the run: its negation fails.
 #[test]
-fn negated_expectations_fail() {
+fn scaled_negated_expectations_fail() {
     for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);
         for expectation in sample(lesson.steps.iter().flat_map(|step| &step.expectations)) {
@@ -329,7 +329,7 @@ proptest! {
     /// Any modified lesson either parses or causes an error message with a line number. The parser
     /// never panics.
     #[test]
-    fn modified_lessons_never_cause_a_panic(
+    fn scaled_modified_lessons_never_cause_a_panic(
         which in 0..BUILT_IN.len(),
         from in 0usize..200,
         count in 0usize..20,

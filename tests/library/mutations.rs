@@ -123,7 +123,7 @@ const DETECTED_BY_SCENARIOS: &[Rules] = &[
 ];
 
 #[test]
-fn random_runs_detect_mutations() {
+fn scaled_random_runs_detect_mutations() {
     let mut wrong = Vec::new();
     let immediate = DETECTED.iter().map(|detected| (DiskModel::Immediate, detected));
     let late = DETECTED_WITH_DISKS.iter().map(|detected| (DiskModel::Late, detected));

@@ -142,7 +142,7 @@ fn long_every_trace_that_the_program_writes_is_accepted() {
 
 /// A process may be killed while it writes. The written part is still a valid trace.
 #[test]
-fn a_trace_cut_off_at_any_byte_is_valid() {
+fn scaled_a_trace_cut_off_at_any_byte_is_valid() {
     let cluster = varied_run();
     let trace = complete_trace(cluster.view());
     let first = trace.find('\n').expect("lines") + 1;

@@ -171,7 +171,7 @@ fn invalid_conditions_cause_an_error() {
 /// For each mutation that affects a cluster of three replicas, the search finds a violation from an
 /// empty cluster.
 #[test]
-fn violations_are_found() {
+fn scaled_violations_are_found() {
     for mutation in sample([
         &mutations::LATEST_ONLY,
         &mutations::SINGLE_BALLOT,

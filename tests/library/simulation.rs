@@ -42,7 +42,7 @@ fn check_runs(seeds: Range<u64>) {
 }
 
 #[test]
-fn the_first_random_runs_have_no_violations() {
+fn scaled_the_first_random_runs_have_no_violations() {
     check_runs(0..scaled(FIRST_RUNS));
 }
 
@@ -249,7 +249,7 @@ fn long_a_script_says_when_it_ends_before_the_violation() {
 
 /// Seed 124 has a list of the empty prefix in a batch.
 #[test]
-fn runs_whose_batches_have_quoted_words_can_be_recorded() {
+fn scaled_runs_whose_batches_have_quoted_words_can_be_recorded() {
     let search = SimulationSearch::new(0..1, None);
     for seed in sample((124..160).chain(100..124).filter(|seed| search.plan(*seed).transactions)) {
         assert_eq!(search.recording(seed).err(), None, "seed {seed}");

@@ -113,7 +113,7 @@ fn the_commands_of_one_key_do_not_starve_behind_those_of_others() {
 }
 
 #[test]
-fn the_clients_of_the_others_hardly_notice_a_dead_replica() {
+fn scaled_the_clients_of_the_others_hardly_notice_a_dead_replica() {
     for (replicas, seed) in sample([3, 5, 7].into_iter().cycle().zip(0..12)) {
         let options = ClusterOptions {
             hold_after: Some(HOLD_AFTER),

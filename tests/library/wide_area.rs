@@ -58,7 +58,7 @@ fn long_without_conflicts_the_median_is_the_closed_form() {
 }
 
 #[test]
-fn ring_order_misses_the_published_minima_and_nearest_quorums_reach_them() {
+fn scaled_ring_order_misses_the_published_minima_and_nearest_quorums_reach_them() {
     let ring = ClusterOptions { quorum_order: QuorumOrder::Ring, ..nearest("revisited-5") };
     for (options, expected) in
         [(ring, [64, 98, 129, 221, 137]), (nearest("revisited-5"), [64, 64, 59, 98, 129])]
@@ -70,14 +70,14 @@ fn ring_order_misses_the_published_minima_and_nearest_quorums_reach_them() {
 }
 
 #[test]
-fn conflicts_double_the_median() {
+fn scaled_conflicts_double_the_median() {
     for site in NAMES.into_iter().flat_map(|name| sites(&nearest(name), 100.0)) {
         assert_median(&site, 2.0 * site.closed_form_ms, 0.1);
     }
 }
 
 #[test]
-fn a_single_acceptor_reaches_the_published_medians_of_three_sites() {
+fn scaled_a_single_acceptor_reaches_the_published_medians_of_three_sites() {
     for site in sites(&ClusterOptions { single_acceptor: true, ..nearest("sosp-3") }, 100.0) {
         assert_median(&site, site.published_p50_ms.unwrap(), 0.06);
     }

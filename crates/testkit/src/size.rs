@@ -1,7 +1,7 @@
 //! The one size of all searches: `SEARCH_PERCENT` percent of the full size that each test names.
 //!
-//! `cargo test` plays a sample, because its build is not optimized. `.ci/run long` plays everything, in each
-//! test program that uses this module.
+//! `cargo test` plays a sample, because its build is not optimized. `.ci/run long` plays everything. It finds these
+//! tests by their names, which begin with `scaled_`, or with `long_` if `cargo test` skips them.
 
 use std::num::NonZero;
 
@@ -11,8 +11,18 @@ const SAMPLE_PERCENT: u64 = 5;
 
 #[allow(clippy::disallowed_methods, reason = "the caller of the tests chooses their size")]
 fn percent() -> u64 {
+    check_name_of_test();
     let Ok(text) = std::env::var("SEARCH_PERCENT") else { return SAMPLE_PERCENT };
     text.parse().map(NonZero::get).expect("SEARCH_PERCENT is a whole number above 0")
+}
+
+/// Under another name, a test would never run at its full size.
+fn check_name_of_test() {
+    let thread = std::thread::current();
+    // The thread of a test has its name, unless only one test runs at a time.
+    let Some(test) = thread.name().filter(|name| *name != "main") else { return };
+    let is_found = test.contains("scaled_") || test.contains("long_");
+    assert!(is_found, "{test} is a search, so its name must begin with scaled_");
 }
 
 /// Returns the share of a number of runs or events, rounded up.

@@ -115,7 +115,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..cases(CASES) })]
 
     #[test]
-    fn the_checker_agrees_with_stateright(moves in moves()) {
+    fn scaled_the_checker_agrees_with_stateright(moves in moves()) {
         let (calls, tester) = histories(&moves);
         let linearizable = verdict(&calls) == OrderVerdict::Holds;
         prop_assert_eq!(linearizable, tester.is_consistent());

@@ -128,7 +128,7 @@ fn one_frame_does_a_limited_amount_of_work() {
 }
 
 #[test]
-fn runs_with_random_commands_replay() {
+fn scaled_runs_with_random_commands_replay() {
     let lines = "put x 1;put x 2 @R4;crash R1;restart R1;wake R0;wake R3;pause;run;step;round;loss 20;\
                  dup 20;heal;partition R0 R1 / R2 R3 R4;slow off;slow 200ms;load 20/s conflict=50;load off;\
                  wipe R2;replace R2;resize 7;resize 3;hold kind=Commit;release;settle;sleep 1s;delay 30ms";

@@ -213,7 +213,7 @@ proptest! {
     })]
 
     #[test]
-    fn replicas_agree(
+    fn scaled_replicas_agree(
         size in 0..CLUSTER_SIZES.len(),
         thrifty: bool,
         reply_on_commit: bool,
@@ -245,7 +245,7 @@ proptest! {
     /// Without conflicts and message loss, every command takes the fast path, for any order of
     /// deliveries.
     #[test]
-    fn commands_without_conflicts_take_the_fast_path(
+    fn scaled_commands_without_conflicts_take_the_fast_path(
         size in 0..CLUSTER_SIZES.len(),
         thrifty: bool,
         proposals in proptest::collection::vec(0..9usize, 1..12),

@@ -71,7 +71,7 @@ proptest! {
     /// For random runs with faults, a replay has the same digest at every step, the same replicas
     /// and the same messages in flight.
     #[test]
-    fn a_replay_reproduces_the_run(
+    fn scaled_a_replay_reproduces_the_run(
         actions in actions(120),
         replicas in prop::sample::select(vec![3, 5]),
     ) {
@@ -92,7 +92,7 @@ proptest! {
     }
 
     #[test]
-    fn a_saved_run_has_every_step_of_every_branch(
+    fn scaled_a_saved_run_has_every_step_of_every_branch(
         actions in actions(120),
         fork in any::<prop::sample::Index>(),
     ) {
@@ -110,7 +110,7 @@ proptest! {
 
     /// Each step has the same state, regardless of the steps that were visited before.
     #[test]
-    fn a_step_has_the_same_state_in_any_order_of_visits(
+    fn scaled_a_step_has_the_same_state_in_any_order_of_visits(
         actions in actions(150),
         positions in prop::collection::vec(any::<prop::sample::Index>(), 1..12),
     ) {
@@ -149,7 +149,7 @@ proptest! {
 
     /// Each branch can be replayed, and a new branch does not change the existing ones.
     #[test]
-    fn a_replay_reproduces_a_branch(
+    fn scaled_a_replay_reproduces_a_branch(
         actions in actions(100),
         changes in prop::collection::vec((any::<prop::sample::Index>(), change()), 1..8),
     ) {

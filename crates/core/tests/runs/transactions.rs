@@ -39,7 +39,7 @@ fn a_repetition_gets_the_first_reads_unless_they_are_large() {
 }
 
 #[test]
-fn random_runs_with_transactions_are_decided_and_right() {
+fn scaled_random_runs_with_transactions_are_decided_and_right() {
     let plans: Vec<_> = (0..2_000)
         .map(|seed| Plan::from_seed(seed, None))
         .filter(|plan| plan.transactions)

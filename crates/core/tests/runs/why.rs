@@ -136,7 +136,7 @@ fn check(view: &View, question: &Question, answer: &Answer) {
 }
 
 #[test]
-fn every_question_has_a_complete_answer_if_the_log_is_complete() {
+fn scaled_every_question_has_a_complete_answer_if_the_log_is_complete() {
     for (seed, replicas) in (0..scaled(SEEDS)).flat_map(|seed| [3, 5, 7].map(|n| (seed, n))) {
         for_each_view(seed, replicas, |view| {
             assert_eq!(view.log.truncated(), 0);
@@ -153,7 +153,7 @@ fn every_question_has_a_complete_answer_if_the_log_is_complete() {
 }
 
 #[test]
-fn every_question_has_an_answer_if_the_log_is_truncated() {
+fn scaled_every_question_has_an_answer_if_the_log_is_truncated() {
     for seed in 0..scaled(SEEDS) {
         let (config, commands) = run(seed, 5);
         let mut view = View::with_capacity(config.clone(), 12, 100);

@@ -57,7 +57,7 @@ fn best(user: &User, title: &str) -> Option<usize> {
 }
 
 #[test]
-fn a_challenge_is_solved_by_clicks_and_the_list_has_the_fewest_moves() {
+fn scaled_a_challenge_is_solved_by_clicks_and_the_list_has_the_fewest_moves() {
     for size in sample([LARGE, SMALL, (60, 40)]) {
         let mut user = open("both-fast", size);
         assert_shows(&user, "□ put x 2 is sent before put x 1 commits");
@@ -139,7 +139,7 @@ fn only_the_allowed_moves_are_offered_and_made() {
 }
 
 #[test]
-fn two_hints_come_before_a_solution_that_earns_no_score() {
+fn scaled_two_hints_come_before_a_solution_that_earns_no_score() {
     for source in sample(CHALLENGES) {
         for size in [LARGE, SMALL] {
             let challenge = source.parse();
@@ -243,7 +243,7 @@ fn lessons_keep_their_numbers_and_lead_to_their_challenges() {
 }
 
 #[test]
-fn random_keys_and_clicks_never_panic() {
+fn scaled_random_keys_and_clicks_never_panic() {
     let keys = "Enter Enter Enter j j k n T p 0 H d W c Tab w Esc 9 2 3 8 s b [ ] { } = N Down";
     let keys: Vec<_> = keys.split(' ').collect();
     for (seed, source) in sample((0..).zip(CHALLENGES)) {

@@ -145,7 +145,7 @@ fn check_quorum(run: &RandomRun) -> bool {
 }
 
 #[test]
-fn the_header_and_the_stage_agree_with_the_steps() {
+fn scaled_the_header_and_the_stage_agree_with_the_steps() {
     let mut quorums = 0;
     for seed in 0..scaled(12) {
         let mut run = RandomRun::new(seed);
@@ -162,7 +162,7 @@ fn the_header_and_the_stage_agree_with_the_steps() {
 }
 
 #[test]
-fn a_new_write_commits_unless_the_header_denies_a_majority() {
+fn scaled_a_new_write_commits_unless_the_header_denies_a_majority() {
     let mut denials = 0;
     for seed in seeds_from(&[2], 30) {
         let mut run = RandomRun::new(seed);
@@ -187,7 +187,7 @@ fn a_new_write_commits_unless_the_header_denies_a_majority() {
 }
 
 #[test]
-fn enter_does_what_the_preview_announces() {
+fn scaled_enter_does_what_the_preview_announces() {
     let mut previews = 0;
     for seed in 0..scaled(12) {
         let mut run = RandomRun::new(seed);

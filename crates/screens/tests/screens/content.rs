@@ -134,7 +134,7 @@ fn clusters() -> Vec<(&'static str, ScriptedCluster)> {
 }
 
 #[test]
-fn every_pane_is_readable() {
+fn scaled_every_pane_is_readable() {
     for (size, _) in SIZES {
         for (situation, cluster) in sample(clusters()) {
             let mut user = User::with(cluster, size);
@@ -199,7 +199,7 @@ fn bindings(app: &App) -> Vec<&'static str> {
 }
 
 #[test]
-fn the_palette_describes_every_key_binding() {
+fn scaled_the_palette_describes_every_key_binding() {
     for (size, _) in sample(SIZES) {
         for keys in sample(["1", "2", "7"]) {
             let mut user = User::held(size);

@@ -54,7 +54,7 @@ fn check(user: &mut User, keys: &str) {
 }
 
 #[test]
-fn every_letter_of_every_screen_is_readable() {
+fn scaled_every_letter_of_every_screen_is_readable() {
     for keys in
         sample(sizes::view_keys().into_iter().chain(["1 ?", "1 w", "1 : x", "1 p p", "1 K"]))
     {

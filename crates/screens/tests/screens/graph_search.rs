@@ -22,7 +22,7 @@ fn meet(met: &mut Met, case: &'static str, is_met: bool) {
 }
 
 #[test]
-fn the_graph_and_the_logs_agree_with_the_trace() {
+fn scaled_the_graph_and_the_logs_agree_with_the_trace() {
     let mut met = Met::new();
     for seed in seeds_from(&[1, 2, 3, 4], 30) {
         let mut run = RandomRun::new(seed);

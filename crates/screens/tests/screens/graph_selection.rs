@@ -35,7 +35,7 @@ fn id(name: &str) -> InstanceId {
 }
 
 #[test]
-fn every_listed_dependency_has_an_arrow_or_a_stub() {
+fn scaled_every_listed_dependency_has_an_arrow_or_a_stub() {
     for (replicas, size) in sample([3, 5, 9].into_iter().flat_map(|it| [(it, LARGE), (it, SMALL)]))
     {
         let mut user =

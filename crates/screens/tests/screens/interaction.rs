@@ -402,7 +402,7 @@ proptest! {
 
     /// After any input and at any size, the screen can be drawn.
     #[test]
-    fn no_input_panics(
+    fn scaled_no_input_panics(
         replicas in proptest::sample::select(vec![3usize, 5, 7, 9]),
         actions in proptest::collection::vec(action(), 0..40),
         ascii in any::<bool>(),

@@ -36,7 +36,7 @@ fn shapes(viewer: &Viewer, role: &str) -> Vec<Value> {
 }
 
 #[test]
-fn every_step_plays_on_the_cluster_for_at_most_five_seconds() {
+fn scaled_every_step_plays_on_the_cluster_for_at_most_five_seconds() {
     for index in sample(0..BUILT_IN.len()) {
         let mut viewer = Viewer::new(5, SMALL, &[&format!("learn {}", index + 1)]);
         let mut without_clock = lessons::open(Some(index), SMALL);

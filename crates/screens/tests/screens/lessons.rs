@@ -168,7 +168,7 @@ fn lessons_are_chosen_from_a_list_and_resumed() {
 }
 
 #[test]
-fn lessons_are_readable_on_a_small_screen() {
+fn scaled_lessons_are_readable_on_a_small_screen() {
     for (index, source) in sample(BUILT_IN.iter().enumerate()) {
         let mut user = open(Some(index), SMALL);
         user.cx().settings.ascii = true;

@@ -192,7 +192,7 @@ fn ask_everything(view: &View, first_entry: u64) {
 }
 
 #[test]
-fn every_step_has_screens_answers_and_exports() {
+fn scaled_every_step_has_screens_answers_and_exports() {
     let mut user = whole_run();
     ask_everything(user.view(), 0);
     for step in sample(0..user.view().log.len()) {

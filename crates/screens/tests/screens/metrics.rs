@@ -124,7 +124,7 @@ fn check(run: &mut RandomRun) -> Traced {
 }
 
 #[test]
-fn the_metrics_agree_with_the_trace() {
+fn scaled_the_metrics_agree_with_the_trace() {
     let (mut recovered, mut timed) = (0, 0);
     for seed in seeds_from(&[10], 16) {
         let mut run = RandomRun::new(seed);

@@ -211,13 +211,13 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
 }
 
 #[test]
-fn a_click_and_the_named_keys_do_what_the_label_says() {
+fn scaled_a_click_and_the_named_keys_do_what_the_label_says() {
     let tried = try_offers(false);
     assert!(tried > capped(300), "{tried}");
 }
 
 #[test]
-fn at_the_prompt_a_click_and_the_named_keys_do_what_the_label_says() {
+fn scaled_at_the_prompt_a_click_and_the_named_keys_do_what_the_label_says() {
     let tried = try_offers(true);
     assert!(tried > capped(200), "{tried}");
 }

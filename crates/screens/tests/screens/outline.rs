@@ -95,7 +95,7 @@ fn long_every_step_of_every_lesson_has_its_whole_text_and_a_link_to_it() {
 }
 
 #[test]
-fn the_link_of_a_solved_challenge_is_short_and_is_no_win_of_its_receiver() {
+fn scaled_the_link_of_a_solved_challenge_is_short_and_is_no_win_of_its_receiver() {
     for source in sample(CHALLENGES) {
         let mut user = open(&format!("#lesson={}", source.name));
         let offered = texts(&user, Region::Lesson);

@@ -205,7 +205,7 @@ fn a_branch_of_a_script_waits_for_sleep() {
 }
 
 #[test]
-fn a_pause_changes_no_subject_box_or_label() {
+fn scaled_a_pause_changes_no_subject_box_or_label() {
     for seed in 0..scaled(40_u64) {
         let lines = [if seed % 4 < 2 { "run" } else { "branch" }, "slow", LOAD];
         let mut viewer = Viewer::new(5, if seed % 3 == 2 { SMALL } else { LARGE }, &lines);
@@ -241,7 +241,7 @@ fn a_step_pauses_a_running_cluster_and_brings_the_detail() {
 }
 
 #[test]
-fn at_most_eight_hints_stand_beside_the_player() {
+fn scaled_at_most_eight_hints_stand_beside_the_player() {
     for seed in 0..scaled(200) {
         let (mut user, way) = somewhere(seed);
         user.resize(200, 60);

@@ -143,7 +143,7 @@ fn words(text: &str) -> String {
 }
 
 #[test]
-fn the_output_of_a_command_can_be_read_completely() {
+fn scaled_the_output_of_a_command_can_be_read_completely() {
     for (size, _) in SIZES {
         for command in sample(["order", "help why", "status", "status R0.0", "help all"]) {
             let mut user =

@@ -50,7 +50,7 @@ fn stories(viewer: &mut Viewer) -> Vec<(InstanceId, Vec<String>)> {
 }
 
 #[test]
-fn twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
+fn scaled_twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
     for seed in 0..scaled(6_u64) {
         let (replicas, size) = [(5, LARGE), (5, SMALL), (9, LARGE)][(seed % 3) as usize];
         let mut viewer = on_stage(replicas, size, &[&format!("seed {seed}"), "slow", LOAD]);
@@ -67,7 +67,7 @@ fn twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
 }
 
 #[test]
-fn the_reason_of_a_slow_path_stays_for_two_glances_at_every_size() {
+fn scaled_the_reason_of_a_slow_path_stays_for_two_glances_at_every_size() {
     for (size, is_stage) in sample([(LARGE, true), (SMALL, true), (LARGE, false), (SMALL, false)]) {
         let mut viewer = Viewer::new(5, size, &["slow", LOAD]);
         if is_stage {
@@ -256,7 +256,7 @@ fn long_answers_and_errors_stand_beside_the_story() {
 }
 
 #[test]
-fn a_write_whose_leader_crashes_has_an_unknown_outcome_and_then_its_fate() {
+fn scaled_a_write_whose_leader_crashes_has_an_unknown_outcome_and_then_its_fate() {
     for lines in
         sample([&["slow", "put x 1", "crash R0"][..], &["slow", LOAD, "put x 1", "crash R0"]])
     {

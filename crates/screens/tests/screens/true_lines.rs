@@ -79,7 +79,7 @@ fn every_offer_of_the_first_screen_keeps_its_promise() {
 }
 
 #[test]
-fn the_offer_of_the_empty_dashboard_shows_both_paths() {
+fn scaled_the_offer_of_the_empty_dashboard_shows_both_paths() {
     for replicas in sample([3, 5, 9]) {
         let mut viewer = Viewer::new(replicas, SMALL, &["metrics"]);
         let offer = typed_offers(&viewer).remove(0);

@@ -62,7 +62,7 @@ fn has_open_instance(viewer: &Viewer) -> bool {
 }
 
 #[test]
-fn while_an_instance_is_open_the_picture_changes_each_second() {
+fn scaled_while_an_instance_is_open_the_picture_changes_each_second() {
     for (index, run) in (0..).zip(RUNS) {
         for seed in 0..scaled(10) {
             let mut random = Rng::with_seed(seed * 10 + index);
@@ -89,7 +89,7 @@ fn while_an_instance_is_open_the_picture_changes_each_second() {
 }
 
 #[test]
-fn with_a_majority_steps_alone_decide_every_instance() {
+fn scaled_with_a_majority_steps_alone_decide_every_instance() {
     for (index, run) in (0..).zip(RUNS) {
         let mut timers = 0;
         for seed in 0..scaled(10) {

@@ -47,7 +47,7 @@ fn the_title_of_each_pane_leads_to_it() {
 }
 
 #[test]
-fn each_term_of_the_protocol_is_explained_with_help_and_without() {
+fn scaled_each_term_of_the_protocol_is_explained_with_help_and_without() {
     let is_command = |word: &str| {
         ScriptCommand::explain(word).is_some() || Row::all().any(|row| row.name() == word)
     };

@@ -64,7 +64,7 @@ fn monitors_see_who_changes_the_network_conditions() {
 /// A monitor without a screen may watch a busy cluster for long. Its events never precede their
 /// causes.
 #[test]
-fn an_attached_monitor_sees_causes_before_their_effects() {
+fn scaled_an_attached_monitor_sees_causes_before_their_effects() {
     let mut owner = start_live(&without_recovery(5), false).expect("free ports");
     let mut guest = attach(&owner.view().config.endpoints, "guest", false);
     let unseen = Arc::new(Mutex::new(0));

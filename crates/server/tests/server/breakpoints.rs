@@ -120,7 +120,7 @@ proptest! {
     /// stops at every step where the view stops, except for breakpoints with a key: a replica may
     /// not know the command of an instance.
     #[test]
-    fn replicas_stop_for_what_the_view_stops_for(actions in actions(100), at in breakpoint()) {
+    fn scaled_replicas_stop_for_what_the_view_stops_for(actions in actions(100), at in breakpoint()) {
         let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
         cluster.record_events();
         let mut session = Session::default();

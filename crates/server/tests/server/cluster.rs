@@ -399,7 +399,7 @@ proptest! {
     #![proptest_config(cases(24))]
 
     #[test]
-    fn random_scripts_in_lockstep_match_the_simulator(
+    fn scaled_random_scripts_in_lockstep_match_the_simulator(
         lines in prop::collection::vec(line(), 1..30),
     ) {
         let script = lines.join("\n") + "\nrelease\nrun\nsleep 20s\nsettle\nstatus\norder";

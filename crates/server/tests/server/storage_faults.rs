@@ -90,7 +90,7 @@ fn a_migration_survives_a_crash_at_every_write() {
 const RUNS: u64 = 300;
 
 #[test]
-fn a_failing_disk_loses_no_confirmed_change() {
+fn scaled_a_failing_disk_loses_no_confirmed_change() {
     for seed in 0..scaled(RUNS) {
         run(seed, false).unwrap_or_else(|error| panic!("{error}"));
     }

@@ -139,7 +139,7 @@ fn long_a_live_majority_serves_in_seeded_runs() {
 
 /// A member has missed a move or a shrinking, and a replica with a foreign or empty folder rejects it.
 #[test]
-fn a_member_that_a_stranger_rejects_follows_a_change() {
+fn scaled_a_member_that_a_stranger_rejects_follows_a_change() {
     for seed in sample([8_001_564, 8_002_553, 8_002_640]) {
         assert_eq!(play(seed).0.end, Ok(()), "seed {seed}");
     }

@@ -570,7 +570,7 @@ fn check_run(seed: u64, rounds: usize) -> (Recount, usize) {
 }
 
 #[test]
-fn every_figure_and_every_column_agrees_with_the_trace() {
+fn scaled_every_figure_and_every_column_agrees_with_the_trace() {
     let (counts, obstacles): (Vec<_>, Vec<_>) =
         seeds_from(&[5], 20).map(|seed| check_run(seed, 2)).unzip();
     let commits: Vec<_> = counts.iter().flat_map(|count| &count.commits).collect();

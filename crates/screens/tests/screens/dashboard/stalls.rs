@@ -226,7 +226,7 @@ fn the_clients_of_an_unreachable_replica_wait_no_longer() {
 
 /// Includes lagging replicas and changes of the members.
 #[test]
-fn the_waiting_clients_are_those_of_the_replicas_and_have_an_obstacle() {
+fn scaled_the_waiting_clients_are_those_of_the_replicas_and_have_an_obstacle() {
     let mut most = 0;
     for seed in seeds_from(&[1, 2, 3], 200) {
         let mut run = RandomRun::new(seed);
