@@ -165,8 +165,10 @@ fn check_named_run(state: &Path) {
 fn check_talk(home: &Path, name: &str) {
     let mut monitor = assert_cmd::Command::new(program_path());
     monitor.env("XDG_STATE_HOME", home).args(["resume", name]);
-    let shown = monitor.write_stdin("next-bookmark\nget x\n").assert().success();
-    shown.stdout(contains("2 of 2: two").and(contains("get x = 31")));
+    let shown = monitor.write_stdin("next-bookmark\nstatus R0.0\n").assert().success();
+    shown.stdout(
+        contains("2 of 2: two").and(contains("R4 R0.0 executed seq=1 deps={} fast put x 31")),
+    );
 }
 
 fn check_failure(file: &Path) {

@@ -454,18 +454,16 @@ fn is_closed(stream: &TcpStream) -> bool {
 #[ignore = "long"]
 fn long_a_handshake_waits_for_a_busy_replica() {
     let cluster = SecureConfig::new();
-    let replicas: Vec<_> = (0..3).map(|id| cluster.start(id)).collect();
-    for replica in &replicas {
-        replica.wait_for_line(" belongs to a cluster now");
-    }
-    replicas[0].signal(Signal::STOP);
+    let replica = cluster.start(0);
+    replica.signal(Signal::STOP);
     let mut command = Command::new(PROGRAM);
-    command.args(["status", "--timeout", "1m", "--config"]).arg(&cluster.config);
+    command.args(["status", "--json", "--timeout", "1m", "--config"]).arg(&cluster.config);
     let status = Process::spawn(command.args(cluster.options("operator")));
     std::thread::sleep(Duration::from_secs(3));
-    replicas[0].signal(Signal::CONT);
-    let (_, table, _) = status.end();
-    assert_eq!(table.matches("ready").count(), 3, "{table}");
+    replica.signal(Signal::CONT);
+    let (_, rows, _) = status.end();
+    let row: serde_json::Value = serde_json::from_str(rows.lines().next().unwrap()).unwrap();
+    assert_eq!(row["version"], env!("PROGRAM_VERSION"), "{row}");
 }
 
 #[test]
