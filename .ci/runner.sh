@@ -47,9 +47,11 @@ start() {
 # In a subshell, `time` counts no other stage that ends meanwhile.
 timed() (
     printf '== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"
-    TIMEFORMAT="$1 %0R %0U %0S"
+    TIMEFORMAT='%0R %0U %0S'
     { time "stage_$1" 2>&3 3>&-; } 3>&2 2> "$state/$1.time"
-    cat "$state/$1.time" >> "$state/times"
+    read -r seconds user system < "$state/$1.time"
+    echo "$1 $seconds $((user + system))" >> "$state/times"
+    echo "$1 took $seconds seconds, and $((user + system)) seconds of CPU time"
 )
 
 finish() {
@@ -65,9 +67,20 @@ finish() {
 }
 trap finish EXIT
 
-# The processor explains most differences between two runs.
+# The processor explains most differences between two runs, so times also count in multiples of the stage `unit`.
 report() {
-    printf '\n%-14s%10s%14s\n' stage seconds 'CPU seconds'
-    awk '{ printf "%-14s%10d%14d\n", $1, $2, $3 + $4 }' "$state/times"
-    echo "$SECONDS seconds on $(getconf _NPROCESSORS_ONLN) cores$(sed -n '/^model name/ { s/.*:/ of/p; q; }' /proc/cpuinfo 2> /dev/null)"
+    awk -v unit="${unit:-}" -v elapsed="$SECONDS" '
+        function row(name, seconds, cpu) {
+            printf "%-14s%10d%14d", name, seconds, cpu
+            print(cpu_of[unit] ? sprintf("%14.2f", cpu / cpu_of[unit]) : "")
+        }
+        { names[NR] = $1; seconds_of[$1] = $2; cpu_of[$1] = $3; total += $3 }
+        END {
+            printf "\n%-14s%10s%14s", "stage", "seconds", "CPU seconds"
+            print(cpu_of[unit] ? sprintf("%14s", "x " unit) : "")
+            for (line = 1; line <= NR; line++) row(names[line], seconds_of[names[line]], cpu_of[names[line]])
+            row("total", elapsed, total)
+        }
+    ' "$state/times"
+    echo "on $(getconf _NPROCESSORS_ONLN) cores$(sed -n '/^model name/ { s/.*:/ of/p; q; }' /proc/cpuinfo 2> /dev/null)"
 }

@@ -1,7 +1,8 @@
-"""Tests the nightly search with a stand-in for cargo, the runner of stages, and a checkout that asks for CRLF."""
+"""Tests the nightly search with a stand-in for cargo, the runner and the choice of stages, and a checkout with CRLF."""
 
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -45,7 +46,15 @@ class Stages(unittest.TestCase):
     def test_each_stage_runs_once_after_what_it_needs(self):
         process, done = stages("start two; run one one two two")
         self.assertEqual((process.returncode, done), (0, ["base", "one", "two"]))
-        self.assertCountEqual(re.findall(r"(?m)^(\w+) +\d+ +\d+$", process.stdout), done)
+        self.assertCountEqual(re.findall(r"(?m)^(\w+) +\d+ +\d+$", process.stdout), [*done, "total"])
+        self.assertEqual(
+            len(re.findall(r"(?m)^\w+ took \d+ seconds, and \d+ seconds of CPU", process.stdout)), 3
+        )
+
+    def test_the_report_counts_in_multiples_of_its_unit(self):
+        process, _ = stages('unit=base; printf "base 1 40\\none 2 100\\n" > "$state/times"')
+        multiples = re.findall(r"(?m)^(\w+) .* (\d+\.\d+)$", process.stdout)
+        self.assertEqual(multiples, [("base", "1.00"), ("one", "2.50"), ("total", "3.50")])
 
     def test_the_first_failed_command_ends_all_stages(self):
         for background in ["endless", "endless broken"]:
@@ -59,10 +68,99 @@ class Stages(unittest.TestCase):
         self.assertEqual((process.returncode, process.stdout), (2, ""))
         self.assertRegex(process.stderr, "(?s)unknown stage 'tests'.*quick")
 
-    def test_the_workflow_has_every_usual_stage(self):
-        usual = re.findall(r"(?m)^    run ([a-z ]+)$", (ROOT / ".ci/run").read_text())
-        jobs = re.search(r"stages: \[(.*)\]", (ROOT / ".github/workflows/ci.yml").read_text())[1]
-        self.assertCountEqual(" ".join(usual).split(), re.findall(r"\w+", jobs))
+
+# These stages only say that they have run. `long` has stages as its work.
+STAND_INS = """
+for stage in $(compgen -A function stage_); do
+    [ "$stage" = stage_long ] || eval "$stage() { echo did ${stage#stage_}; }"
+done
+"""
+
+PREPARING = {"tools", "build", "site", "optimized"}
+
+
+class Tiers(unittest.TestCase):
+    """Runs .ci/run in a repository of its own."""
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(ROOT / ".ci", self.folder / ".ci")
+        with open(self.folder / ".ci/stages.sh", "a", encoding="utf-8") as stages:
+            stages.write(STAND_INS)
+        self.write("crates/server/src/old.rs")
+        self.git("init")
+        self.commit()
+        self.git("tag", "base")
+
+    def git(self, *arguments):
+        settings = ["-c", "user.name=test", "-c", "user.email=", "-c", "commit.gpgSign=false"]
+        subprocess.run(["git", *settings, *arguments], cwd=self.folder, check=True, capture_output=True)
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--message", "change")
+
+    def write(self, path):
+        (self.folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / path).write_text("text")
+
+    def start(self, *arguments):
+        command = [self.folder / ".ci/run", *arguments]
+        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
+
+    def done(self, *arguments):
+        process = self.start(*arguments)
+        self.assertEqual(process.returncode, 0, process.stderr)
+        return set(re.findall(r"did (\S+)", process.stdout)) - PREPARING
+
+    def test_the_tiers_are_those_of_the_help_and_have_every_stage(self):
+        _, gate, slow, _ = (ROOT / ".ci/run").read_text().split("\nset -")[0].split(":\n#     ")
+        gate, slow = (set(re.findall(r"(?m)^(?:#     )?([a-z-]+)  ", it)) for it in [gate, slow])
+        defined = set(re.findall(r"(?m)^stage_(\S+)\(", (ROOT / ".ci/stages.sh").read_text()))
+        self.assertEqual(self.done(), gate)
+        self.assertEqual(self.done("all"), gate | slow)
+        self.assertEqual(defined - PREPARING - {"quick", "long"}, gate | slow)
+        self.assertEqual(self.done("long"), {stage for stage in slow if stage.startswith("long-")})
+
+    def test_a_change_selects_the_stages_that_can_find_its_faults(self):
+        for path, finding, unaffected in [
+            ("crates/protocol/src/new.rs", {"long-core", "long-server", "long-program", "page"}, set()),
+            (
+                "crates/server/src/new.rs",
+                {"long-server", "long-program", "hosts"},
+                {"long-core", "long-screens"},
+            ),
+            ("crates/grade/src/new.rs", {"starters", "long-program"}, {"page", "long-server"}),
+            ("crates/screens/src/new.rs", {"long-screens", "page"}, {"long-server", "hosts"}),
+            ("crates/web/page/new.js", {"page"}, {"starters", "long-program"}),
+            ("docs/a page.md", {"long-program"}, {"page"}),
+        ]:
+            self.write(path)
+            done = self.done("changed", "base")
+            (self.folder / path).unlink()
+            self.assertEqual((finding - done, unaffected & done), (set(), set()), path)
+
+    def test_an_unknown_path_selects_all_slow_stages_and_no_change_none(self):
+        self.assertEqual(self.done("changed", "base"), set())
+        self.write("crates/new/src/lib.rs")
+        self.assertEqual(self.done("changed", "base"), self.done("all") - self.done())
+
+    def test_a_committed_move_counts_under_both_names(self):
+        self.write("crates/web/src/lib.rs")
+        self.git("mv", "crates/server/src/old.rs", "crates/web/src")
+        self.commit()
+        self.assertLessEqual({"long-server", "page"}, self.done("changed", "base"))
+        self.assertEqual(self.done("changed", "HEAD"), set())
+
+    def test_a_wrong_base_is_refused(self):
+        for arguments in [["changed"], ["changed", "absent"], ["changed", "base", "lint"]]:
+            process = self.start(*arguments)
+            self.assertEqual((process.returncode, process.stdout), (2, ""), arguments)
+
+    def test_each_test_program_has_a_stage_for_its_long_tests(self):
+        folders = re.findall(r"(?m)^    long_tests (\S+)", (ROOT / ".ci/stages.sh").read_text())
+        with_programs = {it for it in ROOT.glob("crates/*/tests") if any(it.rglob("*.rs"))}
+        self.assertEqual({ROOT / folder for folder in folders}, with_programs | {ROOT / "tests"})
 
 
 class Scripts(unittest.TestCase):

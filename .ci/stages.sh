@@ -7,9 +7,11 @@ python=$target/python
 needs() {
     case $1 in
         test | released | deployment | hosts) echo build ;;
-        external | starters) echo tools build ;;
+        external) echo tools build ;;
+        starters) echo tools build optimized ;;
         page) echo tools build site ;;
-        long | instructions) echo optimized ;;
+        long) echo long-units long-core long-screens long-server long-program ;;
+        long-program | instructions) echo optimized ;;
         lint | install) echo tools ;;
     esac
 }
@@ -43,7 +45,8 @@ stage_site() {
 }
 
 stage_optimized() {
-    .ci/optimized test --test '*' --no-run
+    # The smallest test program that needs the program and all libraries.
+    .ci/optimized test --test otlp --no-run
 }
 
 check_rust() {
@@ -101,6 +104,15 @@ stage_external() {
     .ci/install debug
 }
 
+stage_released() {
+    cargo test --locked --test program -- --ignored released::
+    .ci/released
+}
+
+stage_wasm() {
+    .ci/page check
+}
+
 stage_starters() {
     PATH=$python/bin:$PATH .ci/starters
 }
@@ -111,24 +123,61 @@ stage_page() {
     python3 -m unittest discover --start-directory crates/web/tests --pattern '*_test.py'
 }
 
-stage_long() {
-    local name
-    local with_searches=()
-    for name in $(git grep -l 'epaxos_testkit::size' -- '*.rs' | sed -n 's|.*tests/\([a-z_]*\)/.*|\1|p' | sort -u); do
-        with_searches+=(--test "$name")
+# Runs a command of the form `CARGO test … -- …`, and prints the time of each test.
+timed_tests() {
+    # Only an unstable option prints the times. Set for cargo, the variable would build many dependencies again.
+    local runner='target."cfg(all())".runner = "env RUSTC_BOOTSTRAP=1"'
+    "$1" "$2" --config "$runner" "${@:3}" -Z unstable-options --report-time
+}
+
+# Passes on the output of `timed_tests`, and adds its slowest tests.
+add_slowest() {
+    local output
+    output=$(mktemp "$state/tests.XXXXXX")
+    tee "$output"
+    echo "the slowest tests, in seconds:"
+    sed -n 's/^test \(.*\) \.\.\. ok <\([0-9]*\)\..*/\2 \1/p' "$output" | sort -nr | sed -n '1,10 s/^/    /p'
+}
+
+# Runs the long tests and the searches of the test programs in a folder.
+long_tests() {
+    local programs=() file
+    for file in "$1"/*/main.rs "$1"/*.rs; do
+        [ ! -e "$file" ] || programs+=(--test "$(basename "${file%/main.rs}" .rs)")
     done
-    .ci/optimized test --test '*' -- --ignored long_
-    .ci/optimized test "${with_searches[@]}" --test otlp
-    # To optimize the unit tests would take longer than to run them.
-    cargo test --locked --lib -- --ignored long_
+    timed_tests .ci/optimized test "${programs[@]}" -- --ignored long_
+    timed_tests .ci/optimized test "${programs[@]}" -- scaled_
+}
+
+# To optimize the unit tests would take longer than to run them.
+stage_long-units() {
+    timed_tests cargo test --locked --lib -- --ignored long_ | add_slowest
+}
+
+stage_long-core() {
+    long_tests crates/core/tests | add_slowest
+}
+
+stage_long-screens() {
+    long_tests crates/screens/tests | add_slowest
+}
+
+stage_long-server() {
+    long_tests crates/server/tests | add_slowest
+}
+
+stage_long-program() {
+    long_tests tests | add_slowest
+    .ci/optimized test --test otlp
+}
+
+# It only needs other stages.
+stage_long() {
+    :
 }
 
 stage_instructions() {
     .ci/instructions
-}
-
-stage_released() {
-    .ci/released
 }
 
 stage_install() {

@@ -15,7 +15,7 @@ jobs:
       - run: MINUTES=100 .ci/search 300000
   all:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
         with:
