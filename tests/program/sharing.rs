@@ -44,7 +44,11 @@ fn a_film_refuses_commands_that_it_cannot_execute() {
 fn plain_mode_prints_sentences() {
     let folder = tempfile::tempdir().unwrap();
     for (arguments, input, parts) in [
-        ("--plain", "put x 1\nsettle\nnonsense\n", ["Step 0: ", "fast path", "Error: "]),
+        (
+            "--plain --replicas 3",
+            "put x 1\nsettle\nnonsense\n",
+            ["Step 0: ", "fast path", "Error: "],
+        ),
         ("learn 1 --plain", "b\n", ["Type the letter", "Right.", "Score: 1 of 4."]),
     ] {
         let mut program = Command::new(program_path());
