@@ -47,9 +47,10 @@ start() {
 # In a subshell, `time` counts no other stage that ends meanwhile.
 timed() (
     printf '== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"
-    TIMEFORMAT='%0R %0U %0S'
+    # If the stage fails, the shell prints this line.
+    TIMEFORMAT='%0R real, %0U user, %0S system'
     { time "stage_$1" 2>&3 3>&-; } 3>&2 2> "$state/$1.time"
-    read -r seconds user system < "$state/$1.time"
+    read -r seconds _ user _ system _ < "$state/$1.time"
     echo "$1 $seconds $((user + system))" >> "$state/times"
     echo "$1 took $seconds seconds, and $((user + system)) seconds of CPU time"
 )
