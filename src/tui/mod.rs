@@ -196,16 +196,12 @@ impl TerminalMonitor<'_> {
         Ending { monitor, failures: self.failures }
     }
 
-    /// Opens a window if a file of the run can no longer be written. The next answer would replace a message.
+    /// Tells the user once if a file of the run can no longer be written.
     fn show_alarm(&mut self) {
-        // The end of a demo would close the window.
-        if let Some(alarm) =
-            self.alarm.take_if(|alarm| alarm.cause().is_some() && self.demo.is_none())
-        {
-            let cause = alarm.cause().unwrap_or_default().to_owned();
-            let lines = vec![cause, "The run goes on, but this file ends here.".to_owned()];
-            self.app.call(|monitor| monitor.show_window("write error".to_owned(), lines));
-            self.fail("a file of this run is incomplete");
+        if let Some(cause) = self.alarm.as_ref().and_then(Alarm::cause) {
+            let sentence = format!("{cause}; the file ends there");
+            self.app.call(|monitor| monitor.show_write_error(sentence));
+            self.alarm = None;
         }
     }
 
@@ -220,7 +216,7 @@ impl TerminalMonitor<'_> {
             && let Err(error) = cast.record(self.start.elapsed(), picture)
         {
             let sentence = format!("--record-screen has stopped: {error}");
-            self.fail(sentence.clone());
+            self.app.call(|monitor| monitor.show_write_error(sentence.clone()));
             self.failures.push(sentence);
             self.cast = None;
         }

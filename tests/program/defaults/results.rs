@@ -166,9 +166,26 @@ fn a_full_disk_shows_at_once() {
     for line in ["--record /dev/full", "run - --trace /dev/full"] {
         cluster.piped(line, "put x 1\nsleep 1h\n").code(1).stderr(contains(cause));
     }
-    let mut terminal = cluster.on_screen(&["--record", "/dev/full"]);
-    terminal.keys("put x 1\r");
-    terminal.wait(cause);
+}
+
+#[test]
+fn a_write_error_stays_on_the_screen_and_takes_no_key() {
+    for option in ["--record", "--record-screen"] {
+        let folder = tempfile::tempdir().unwrap();
+        // The header of the file fits, and little more.
+        let line = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" --replicas 3 {option} out");
+        let mut command = CommandBuilder::new("sh");
+        command.cwd(folder.path());
+        command.args(["-c", &line, program_path()]);
+        let mut terminal = Terminal::start(command, 80, 24);
+        terminal.wait("Overview");
+        terminal.keys("put x 1\r");
+        terminal.wait("File too large");
+        terminal.keys("get x\r");
+        terminal.wait_until("the answer and the error", |screen| {
+            ["get x = 1", "File too large"].iter().all(|text| screen.contents().contains(text))
+        });
+    }
 }
 
 #[test]

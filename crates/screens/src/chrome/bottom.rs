@@ -1,5 +1,5 @@
 //! The last message: the answer to a command, an error, or else a remark about the selection. The
-//! narration has its own rows above it, so neither hides the other.
+//! narration and the write errors have their own rows above it, so none hides another.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -27,6 +27,9 @@ pub(crate) fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let lines = lines(&sentence, area.width, app);
     let used = lines.last().map_or(0, |line| text::width(line));
     let mut own = take_bottom(&mut area, u16::try_from(lines.len().max(1)).unwrap_or(1));
+    let errors = write_errors(area.width, app);
+    let above = take_bottom(&mut area, u16::try_from(errors.len()).unwrap_or(0));
+    draw_lines(frame, above, errors);
     area.height = area.height.min(app.screens.narration_rows(frame.area(), cx));
     if !area.is_empty() {
         narration::render(frame, area, app);
@@ -47,11 +50,20 @@ pub(crate) fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
 }
 
 impl App {
-    /// Returns the rows that the last message needs in a terminal.
+    /// Returns the rows that the last message and the write errors need in a terminal.
     pub(crate) fn sentence_rows(&self, screen: Rect) -> u16 {
-        let Some((sentence, _)) = sentence(self, screen) else { return 1 };
-        u16::try_from(lines(&sentence, screen.width, self).len().max(1)).unwrap_or(1)
+        let (sentence, _) = sentence(self, screen).unwrap_or_default();
+        let own = lines(&sentence, screen.width, self).len().max(1);
+        u16::try_from(own + write_errors(screen.width, self).len()).unwrap_or(1)
     }
+}
+
+/// Returns the rows that say which files of the run have ended early.
+fn write_errors(width: u16, app: &App) -> Vec<Line<'static>> {
+    let style = app.monitor.context.theme().bad();
+    let rows = |error| lines(&format!("! {error}"), width, app);
+    let rows = app.monitor.write_errors.iter().flat_map(rows);
+    rows.map(|row| Line::styled(format!(" {row}"), style)).collect()
 }
 
 fn sentence(app: &App, screen: Rect) -> Option<(String, Style)> {

@@ -48,6 +48,8 @@ pub struct Monitor {
     asked: Option<Action>,
     /// The advice that follows the last message.
     pub(crate) tips: Vec<&'static str>,
+    /// Why files of the run have ended early.
+    pub(crate) write_errors: Vec<String>,
     wins: Wins,
     /// The wins since the last [`UiEffect::StoreWins`].
     new_wins: Wins,
@@ -61,6 +63,7 @@ impl Monitor {
             behind: Vec::new(),
             asked: None,
             tips: Vec::new(),
+            write_errors: Vec::new(),
             wins: Wins::default(),
             new_wins: Wins::default(),
         }
@@ -132,6 +135,13 @@ impl Monitor {
     /// Shows a message above the prompt.
     pub fn notify(&mut self, text: impl Into<String>, severity: Severity) {
         self.context.notify(text, severity);
+    }
+
+    /// Shows above all later messages why a file of the run has ended. The error comes unasked, so keys on their
+    /// way would close a window, and their answer would replace a message.
+    pub fn show_write_error(&mut self, sentence: String) {
+        self.write_errors.push(sentence);
+        self.context.feedback.revision += 1;
     }
 
     /// Shows lines in a window.
