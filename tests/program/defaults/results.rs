@@ -166,6 +166,9 @@ fn a_full_disk_shows_at_once() {
     for line in ["--record /dev/full", "run - --trace /dev/full"] {
         cluster.piped(line, "put x 1\nsleep 1h\n").code(1).stderr(contains(cause));
     }
+    let mut terminal = cluster.on_screen(&["--record", "/dev/full"]);
+    terminal.keys("put x 1\r");
+    terminal.wait(cause);
 }
 
 #[test]
