@@ -104,6 +104,22 @@ pub struct RunningImage {
     /// The commands that the replica holds back.
     #[serde(default)]
     pub held: Vec<(HeldFor, HeldImage)>,
+    /// The own instances that it has lost, if it backs off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub losses: Option<LossesImage>,
+}
+
+/// The backoff of a leader whose instances are decided as no-ops.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct LossesImage {
+    /// The number of losses since the last commit of an own command.
+    pub count: u32,
+    /// The number of own slots that were in use at the last loss.
+    pub counted_slots: u64,
+    /// The commands that wait, in the groups in which they were lost.
+    pub groups: Vec<Vec<Command>>,
+    /// When they are proposed again, and the instance of the first group.
+    pub retry: Option<(Time, InstanceId)>,
 }
 
 /// The commands that a leader holds back for one cause.

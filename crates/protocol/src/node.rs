@@ -368,6 +368,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Fires the timer of the replica, which must be up.
     #[doc(hidden)]
     pub fn wake(&mut self, now: Time) {
+        if self.is_unattended() {
+            self.shed_due_retries(now);
+        }
         self.step(now, StepInput::Wake);
     }
 

@@ -22,6 +22,7 @@
 //! | a peer is known to be down | `unreachable` | `Peers` |
 //! | a leader is slow | `stragglers` | |
 //! | a leader has crashed | `recovery`, `validation` | `Recoveries` |
+//! | an own instance becomes a no-op | `retrying` | `Losses` |
 //! | a decision is missing | `catch_up`, `asking` | `Fetches`, `Asks` |
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
 //! | a list, or the records of deleted keys grow | `scans` | |
@@ -57,6 +58,7 @@ mod pre_accept;
 mod recovery;
 mod requests;
 mod restart;
+mod retrying;
 mod scans;
 mod silent;
 mod snapshot;
@@ -84,7 +86,7 @@ pub use self::stored_state::{JournalError, StoredState};
 use crate::event::{Cause, Event, Reason, Reply, StatusChange};
 use crate::replica::copy::OpenOrders;
 use crate::replica::state::{
-    Asks, Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
+    Asks, Attempts, Conflicts, Fetches, Held, Losses, Peers, Recoveries, Snapshots, Truncation,
 };
 use crate::replica::unstored::Unstored;
 use crate::rules::Rules;
@@ -172,6 +174,7 @@ pub struct Replica<M> {
 
     // Failures and limits.
     held: Held,
+    losses: Losses,
     peers: Peers,
     recoveries: Recoveries,
     fetches: Fetches,

@@ -72,6 +72,8 @@ pub struct Rules {
     pub proposes_again: fn(decided: &Payload) -> bool,
     /// A leader proposes every command that it has held back, unless it is executed by then.
     pub proposes_held: fn(is_open: bool) -> bool,
+    /// A leader that backs off after a no-op proposes the commands in the end.
+    pub proposes_after_backoff: fn() -> bool,
 
     // Ballots and votes.
     /// Only the owner of a ballot sends requests in it.
@@ -191,6 +193,7 @@ impl Rules {
         has_single_acceptor: PreAcceptTally::has_single_acceptor,
         proposes_again: |decided| *decided == Payload::Noop,
         proposes_held: |is_open| is_open,
+        proposes_after_backoff: || true,
         owns_ballot: |replica, ballot| ballot.replica == replica,
         next_ballot: |replica, joined| Ballot { round: joined.round + 1, replica },
         refuses,

@@ -67,6 +67,7 @@ pub const ALL: &[Rules] = &[
     BY_ARRIVAL,
     ABANDON_NOOPS,
     ABANDON_HELD,
+    ENDLESS_BACKOFF,
     EXECUTE_REPEATED,
     FORGET_PROMISES,
     FORGET_PRE_ACCEPTS,
@@ -452,6 +453,10 @@ pub const ABANDON_NOOPS: Rules =
 /// A leader does not propose the commands that it has held back.
 pub const ABANDON_HELD: Rules =
     Rules { name: "abandon-held", proposes_held: |_| false, ..STANDARD };
+
+/// A leader that backs off after a no-op never proposes the commands.
+pub const ENDLESS_BACKOFF: Rules =
+    Rules { name: "endless-backoff", proposes_after_backoff: || false, ..STANDARD };
 
 /// A repeated request takes effect again.
 pub const EXECUTE_REPEATED: Rules =

@@ -2,7 +2,7 @@
 
 use crate::node::{Action, MessageGate, Node, NodeReport, Requester};
 use crate::replica::Deviation;
-use crate::terms::command::Payload;
+use crate::terms::command::{Command, Payload};
 use crate::terms::id::InstanceId;
 use crate::terms::message::{Commit, Envelope, Message};
 use crate::terms::time::Time;
@@ -30,10 +30,21 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         if !is_own || !self.is_unattended() {
             return;
         }
+        let instances = &self.host().durable().instances;
+        if let Some(proposal) = instances.get(instance).and_then(|known| known.initial.clone()) {
+            self.shed(now, proposal.payload.commands());
+        }
+    }
+
+    /// Drops the lost commands whose clients have left during the backoff, if that is over.
+    pub(super) fn shed_due_retries(&mut self, now: Time) {
+        let due = self.host().replica().map(|replica| replica.due_retries(now));
+        self.shed(now, &due.unwrap_or_default());
+    }
+
+    fn shed(&mut self, now: Time, commands: &[Command]) {
         let Some(replica) = self.stepper.host.replica_mut() else { return };
-        let instances = &replica.durable().instances;
-        let proposal = instances.get(instance).and_then(|known| known.initial.clone());
-        for command in proposal.iter().flat_map(|proposal| proposal.payload.commands()) {
+        for command in commands {
             if self.clients.remove_abandoned(command) {
                 replica.abandon(now, command);
                 self.actions

@@ -107,6 +107,8 @@ impl<M: StateMachine> Replica<M> {
         let is_leader = id.replica == self.options.id && self.missing().is_none();
         if is_leader && self.rules.proposes_again(payload) {
             self.propose_again(now, id, out);
+        } else if is_leader {
+            self.losses.end(now);
         }
         self.note_conflict(now, id);
         self.execute(now, pass, out);

@@ -44,4 +44,7 @@ pub enum Deviation {
     /// A straggler has not proposed a command again whose clients have left.
     #[strum(serialize = "lost commands shed")]
     ShedCommand,
+    /// A leader has not proposed the commands of a no-op again at once.
+    #[strum(serialize = "retries put off")]
+    BackedOff,
 }

@@ -22,15 +22,20 @@ use std::collections::BTreeMap;
 use crate::event::{Event, HeldFor};
 use crate::replica::{Output, Replica};
 use crate::store::execution::Pass;
-use crate::terms::command::{Command, StateMachine};
+use crate::terms::command::{Command, Operation, StateMachine};
 use crate::terms::id::InstanceId;
 use crate::terms::time::Time;
 use crate::util::thresholds::{Threshold, Thresholds};
 
 impl<M: StateMachine> Replica<M> {
     /// Returns why new commands must wait, if they must.
-    pub(super) fn cause_to_hold(&self, now: Time, commands: &[Command]) -> Option<HeldFor> {
-        self.held.cause(now, commands, self.options.hold_after?.get())
+    #[doc(hidden)]
+    pub fn cause_to_hold<'a>(
+        &self,
+        now: Time,
+        operations: impl Iterator<Item = &'a Operation> + Clone,
+    ) -> Option<HeldFor> {
+        self.held.cause(now, operations, self.options.hold_after?.get())
     }
 
     /// Holds new commands back. They stay together.
@@ -132,7 +137,7 @@ fn batches(groups: Vec<Vec<Command>>, thresholds: &Thresholds) -> Vec<Vec<Comman
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::terms::command::{Operation, RequestId};
+    use crate::terms::command::RequestId;
 
     #[test]
     fn released_groups_stay_whole_and_within_the_limits() {

@@ -103,6 +103,7 @@ impl<M: StateMachine> Replica<M> {
             ..RunningImage::default()
         });
         self.held.store_in(&mut running);
+        self.losses.store_in(&mut running);
         self.recoveries.store_in(&mut running);
         self.fetches.store_in(&mut running);
         self.asks.store_in(&mut running);
@@ -142,6 +143,7 @@ impl<M: StateMachine> Replica<M> {
         );
         self.peers = Peers::from_images(&image.peers);
         self.held.restore(&image, self.options.hold_after.map_or(1, NonZeroU64::get));
+        self.losses.restore(&image);
         self.recoveries.restore(&image);
         self.fetches.restore(&image);
         self.asks.restore(&image);

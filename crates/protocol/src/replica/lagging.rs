@@ -110,6 +110,7 @@ impl<M: StateMachine> Replica<M> {
         self.recoveries.cancel_all();
         self.store.requests.close_all();
         self.held = Held::default();
+        self.losses.take();
     }
 
     /// Resumes normal operation after this replica has executed all missing instances.

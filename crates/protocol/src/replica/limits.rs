@@ -30,7 +30,7 @@ impl<M: StateMachine> Replica<M> {
         // The next epoch leads all deferred commands at once, and must have room for their instances.
         let instances =
             self.unexecuted() + (self.recoveries.waiting().len() + self.held.deferred()) as u64;
-        self.unexecuted_bytes + instances * INSTANCE_BYTES + self.held.bytes()
+        self.unexecuted_bytes + instances * INSTANCE_BYTES + self.held.bytes() + self.losses.bytes()
     }
 
     /// Returns the number of instances in the log that are not executed.

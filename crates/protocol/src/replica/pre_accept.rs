@@ -41,7 +41,7 @@ impl<M: StateMachine> Replica<M> {
         if commands.is_empty() {
             return;
         }
-        match self.cause_to_hold(now, &commands) {
+        match self.cause_to_hold(now, commands.iter().map(|command| &command.operation)) {
             None => self.lead(now, commands.into(), None, out),
             Some(cause) => self.hold(cause, commands, out),
         }

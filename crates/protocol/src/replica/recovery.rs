@@ -167,18 +167,6 @@ impl<M: StateMachine> Replica<M> {
         );
     }
 
-    /// Proposes the commands of an own instance again after it was decided as a no-op. This happens
-    /// at most once per instance, and no command is proposed twice: a no-op excludes its commands.
-    pub(super) fn propose_again(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
-        let commands =
-            self.durable.instances[id].initial.iter().flat_map(|it| it.payload.commands());
-        let open: Vec<_> =
-            commands.filter(|command| self.store.requests.is_open(command)).cloned().collect();
-        if !open.is_empty() {
-            self.lead(now, open.into(), Some(id), out);
-        }
-    }
-
     /// Reports blocked instances and schedules the recovery of those that block them. Of the
     /// instances that were blocked before and now wait for another one, it reports only the first:
     /// under contention, every commit finds all of them in this state.

@@ -3,7 +3,8 @@
 use crate::replica::copy::OpenOrders;
 use crate::replica::requests::Requests;
 use crate::replica::state::{
-    Asks, Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Stage, Truncation,
+    Asks, Attempts, Conflicts, Fetches, Held, Losses, Peers, Recoveries, Snapshots, Stage,
+    Truncation,
 };
 use crate::replica::unstored::Unstored;
 use crate::replica::{DurableStore, Options, Output, Replica};
@@ -97,6 +98,7 @@ impl<M: StateMachine> Replica<M> {
             execution: Execution::new(replicas),
             store,
             held: Held::default(),
+            losses: Losses::default(),
             peers: Peers::default(),
             recoveries: Recoveries::new(replicas),
             fetches: Fetches::default(),

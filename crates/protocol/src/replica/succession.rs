@@ -41,10 +41,12 @@ impl<M: StateMachine> Replica<M> {
 
         let decisions =
             old.durable.instances.iter().filter_map(|(id, it)| old.rules.decision(id, it));
-        (decisions.collect(), old.held.release(now, &HeldFor::Change, 0))
+        let mut waiting = old.losses.take();
+        waiting.extend(old.held.release(now, &HeldFor::Change, 0));
+        (decisions.collect(), waiting)
     }
 
-    /// Proposes the commands that have waited for this epoch.
+    /// Proposes the commands that have waited for this epoch, or for a retry.
     pub(crate) fn lead_deferred(
         &mut self,
         now: Time,

@@ -26,8 +26,12 @@ impl<M: StateMachine> Replica<M> {
 
     /// Returns the next timer and its time.
     pub(crate) fn next_timer(&self) -> Option<(Time, Timer)> {
-        let Self { attempts, recoveries, snapshots, .. } = self;
-        let timers = [attempts.next_timer(), recoveries.next_timer(), snapshots.next_timer()];
+        let timers = [
+            self.attempts.next_timer(),
+            self.recoveries.next_timer(),
+            self.snapshots.next_timer(),
+            self.losses.next_timer(),
+        ];
         timers.into_iter().flatten().min()
     }
 
@@ -49,6 +53,9 @@ impl<M: StateMachine> Replica<M> {
             match timer.kind {
                 _ if self.snapshots.next_timer() == Some((time, timer)) => {
                     self.on_snapshot_timer(now, out);
+                }
+                _ if self.losses.next_timer() == Some((time, timer)) => {
+                    self.on_retry_timer(now, out)
                 }
                 TimerKind::FastPath => {
                     // Under load, replies are late although all replicas are up (see `load.rs`).

@@ -34,7 +34,11 @@ impl<M: StateMachine> Replica<M> {
     /// Handles the report that exactly these replicas are unreachable.
     pub(super) fn on_unreachable(&mut self, now: Time, peers: ReplicaSet, out: &mut Vec<Output>) {
         let peers = peers.iter().filter(|peer| self.others().contains(*peer)).collect();
+        let had_majority = self.reaches_majority();
         let before = self.peers.set_unreachable(now, peers);
+        if self.reaches_majority() && !had_majority {
+            self.losses.hurry(now);
+        }
         let (lost, found) = (peers.without(before), before.without(peers));
         // They have missed all messages meanwhile, and may have just started for the first time.
         if !found.is_empty() && self.executed() > 0 {
@@ -92,7 +96,7 @@ impl<M: StateMachine> Replica<M> {
         )
     }
 
-    fn reaches_majority(&self) -> bool {
+    pub(super) fn reaches_majority(&self) -> bool {
         self.unreachable().len() <= self.options.quorums.failures()
     }
 }

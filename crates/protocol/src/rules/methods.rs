@@ -44,6 +44,7 @@ methods! {
     has_single_acceptor(votes: &PreAcceptTally) -> bool;
     proposes_again(decided: &Payload) -> bool;
     proposes_held(is_open: bool) -> bool;
+    proposes_after_backoff() -> bool;
 
     owns_ballot(sender: ReplicaId, ballot: Ballot) -> bool;
     next_ballot(own: ReplicaId, joined: Ballot) -> Ballot;

@@ -59,7 +59,10 @@ pub(super) fn running(
             && (image.keys.left as u64) < COUNT_MAX,
         "the conflict index is impossible"
     );
-    let held = image.held.iter().flat_map(|(_, it)| &it.groups).flatten();
+    let lost = image.losses.iter().flat_map(|losses| &losses.groups);
+    let held = image.held.iter().flat_map(|(_, it)| &it.groups).chain(lost).flatten();
+    let retry = image.losses.as_ref().and_then(|losses| losses.retry);
+    ensure!(retry.is_none_or(|(_, id)| exists(id) && !is_open(id)), "a retry is impossible");
     ensure!(
         image.requests.iter().map(|it| &it.command).chain(held).all(|it| valid.command(it))
             && image.counted.values().all(|it| it.keys.is_sorted_by(|one, next| one < next))

@@ -6,7 +6,7 @@ use crate::event::HeldFor;
 use crate::image::{CountedImage, HeldImage, RunningImage};
 use crate::state::validity::{InvalidState, ensure};
 use crate::store::keys::KeyMap;
-use crate::terms::command::{Command, Key, Payload, SCANS};
+use crate::terms::command::{Command, Key, Operation, Payload, SCANS};
 use crate::terms::time::Time;
 
 /// The state of `replica/holding.rs`. Every held command waits behind a counted instance, or for the next
@@ -25,12 +25,17 @@ pub(crate) struct Held {
 }
 
 impl Held {
-    /// Returns why these commands must wait, if they must.
-    pub(crate) fn cause(&self, now: Time, commands: &[Command], limit: u64) -> Option<HeldFor> {
+    /// Returns why commands with these operations must wait, if they must.
+    pub(crate) fn cause<'a>(
+        &self,
+        now: Time,
+        operations: impl Iterator<Item = &'a Operation> + Clone,
+        limit: u64,
+    ) -> Option<HeldFor> {
         if self.counted.is_empty() {
             return None;
         }
-        let mut keys = keys(commands);
+        let mut keys = keys(operations);
         let first = keys.clone().next()?;
         if self.has_overdue_batch(now) && keys.clone().any(|key| key != first) {
             return Some(HeldFor::Batches);
@@ -190,7 +195,8 @@ impl Held {
 
 impl CountedImage {
     fn of(payload: &Payload, has_conflict: bool, overdue: Time) -> Self {
-        let mut keys: Vec<_> = keys(payload.commands()).cloned().collect();
+        let mut keys: Vec<_> =
+            keys(payload.commands().iter().map(|command| &command.operation)).cloned().collect();
         keys.sort_unstable();
         keys.dedup();
         Self { overdue: (keys.len() > 1).then_some(overdue), keys, has_conflict, fills: None }
@@ -202,8 +208,10 @@ impl CountedImage {
 }
 
 /// Returns the keys through which commands form chains. All lists share a hidden one.
-fn keys(commands: &[Command]) -> impl Iterator<Item = &Key> + Clone {
-    commands.iter().flat_map(|Command { operation, .. }| {
+fn keys<'a>(
+    operations: impl Iterator<Item = &'a Operation> + Clone,
+) -> impl Iterator<Item = &'a Key> + Clone {
+    operations.flat_map(|operation| {
         operation
             .tracked_accesses()
             .map(|(key, _)| key)
@@ -211,7 +219,7 @@ fn keys(commands: &[Command]) -> impl Iterator<Item = &Key> + Clone {
     })
 }
 
-fn size(commands: &[Command]) -> u64 {
+pub(super) fn size(commands: &[Command]) -> u64 {
     commands.iter().map(|command| (COMMAND_BYTES + command.operation.size()) as u64).sum()
 }
 
