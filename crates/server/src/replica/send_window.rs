@@ -2,6 +2,9 @@
 //!
 //! The window is a minimum, plus the bytes that were completed within the [`TARGET`] latency. It grows with each
 //! round trip until commands take about that long, whatever the bottleneck is.
+//!
+//! Deferred commands count too, because the leader proposes them without asking the window. Those of a blocked key
+//! must not stop all others, so they then get a window of their own. At most two windows are thus ever in flight.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -52,7 +55,16 @@ impl SendWindow {
     /// Returns for how many more bytes the window has room.
     pub(crate) fn room(&self) -> u64 {
         let used = self.in_flight + if self.is_blocked { 0 } else { self.held };
-        (WINDOW_MIN + self.credit).min(WINDOW_MAX).saturating_sub(used)
+        self.size().saturating_sub(used)
+    }
+
+    /// Whether the commands of blocked keys have filled their window. The leader must defer no further ones.
+    pub(crate) fn is_clogged(&self) -> bool {
+        self.is_blocked && self.held >= self.size()
+    }
+
+    fn size(&self) -> u64 {
+        (WINDOW_MIN + self.credit).min(WINDOW_MAX)
     }
 
     /// Returns how long the leader takes at present to decide and store an instance.
@@ -140,8 +152,10 @@ mod tests {
     fn a_blocked_key_closes_the_window_only_for_a_moment() {
         let mut window = SendWindow::default();
         window.record_held(START, WINDOW_MIN);
-        assert_eq!(window.room(), 0);
-        window.record_held(START + 3 * TARGET, 2 * WINDOW_MIN);
-        assert_eq!(window.room(), WINDOW_MIN);
+        assert_eq!((window.room(), window.is_clogged()), (0, false));
+        window.record_held(START + 3 * TARGET, WINDOW_MIN);
+        assert_eq!((window.room(), window.is_clogged()), (WINDOW_MIN, true));
+        window.record_held(START + 4 * TARGET, 1000);
+        assert_eq!((window.room(), window.is_clogged()), (WINDOW_MIN - 1000, false));
     }
 }

@@ -40,8 +40,14 @@ impl Tally {
 }
 
 impl Load {
-    /// Sends puts for ever.
+    /// Sends puts for ever, to keys that no other host's load has.
     pub async fn run(self, tally: Tally) {
+        self.run_on(|number| format!("load-{}-{}", self.host, number % 4), tally).await;
+    }
+
+    /// Sends puts for ever. `key` receives the number of each.
+    pub async fn run_on(self, key: impl Fn(u32) -> String, tally: Tally) {
+        let key = &key;
         let connection = &connect(self.host);
         let value = &Value::from(vec![b'v'; self.value_bytes as usize]);
         let interval = Duration::from_secs(self.value_bytes.into()) / self.bytes_per_second;
@@ -52,8 +58,7 @@ impl Load {
             number
         });
         let put = |number: u32| async move {
-            let key = format!("load-{}-{}", self.host, number % 4);
-            let command = anonymous(Operation::Put(key.into(), value.clone()));
+            let command = anonymous(Operation::Put(key(number).into(), value.clone()));
             let sent = Instant::now();
             let answer = timeout(self.deadline, connection.propose(&command)).await;
             let mut ended = tally.0.lock().unwrap();

@@ -17,10 +17,11 @@ use tracing::warn;
 use crate::net::peers::link::PeerLink;
 use crate::net::server::{PendingRequest, Responder};
 use crate::net::service::throttle::Throttle;
-use crate::replica::backpressure::{Arrival, WaitingRequests, size};
+use crate::replica::backpressure::{Arrival, WaitingRequests, operations, size};
 use crate::replica::driver::Driver;
 use crate::replica::send_window::{SendWindow, WINDOW_MIN};
 use epaxos_protocol::node::{Grouping, Request};
+use epaxos_protocol::replica::Replica;
 use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::instance::Instance;
 use epaxos_protocol::terms::quorum::ReplicaSet;
@@ -51,7 +52,7 @@ impl Driver {
         }
         let arrival = (requests, grouping);
         self.claim(&arrival);
-        if self.flow.waiting.is_empty() && self.may_propose() {
+        if self.flow.waiting.is_empty() && self.may_propose() && !self.flow.window.is_clogged() {
             self.dispatch(arrival);
         } else {
             self.flow.waiting.push(arrival);
@@ -66,6 +67,9 @@ impl Driver {
         if self.flow.waiting.is_empty() || !self.may_propose() {
             return false;
         }
+        if self.flow.window.is_clogged() && !self.takes_all() {
+            return self.release_unblocked(now);
+        }
         while self.flow.unproposed < RELEASED_BYTES
             && self.may_propose()
             && let Some(arrival) = self.flow.waiting.pop()
@@ -75,10 +79,29 @@ impl Driver {
         true
     }
 
-    /// A paused replica takes all requests, and one that cannot lead refuses them at once.
+    /// Passes on the next requests that the replica would not defer. They go alone: a batch of several keys could be
+    /// deferred although none of its parts is.
+    fn release_unblocked(&mut self, now: Time) -> bool {
+        let replica = self.node.host().replica();
+        let is_blocked = |arrival: &Arrival| {
+            replica.is_some_and(|replica| replica.cause_to_hold(now, operations(arrival)).is_some())
+        };
+        let Some(arrival) = self.flow.waiting.pop_unblocked(is_blocked) else { return false };
+        self.dispatch(arrival);
+        true
+    }
+
     fn may_propose(&self) -> bool {
-        self.flow.unproposed < self.flow.window.room()
-            || !self.node.is_unattended()
+        let replica = self.node.host().replica();
+        // Lost commands return without asking the window.
+        let used = self.flow.unproposed + replica.map_or(0, Replica::lost_bytes);
+        used < self.flow.window.room() && !replica.is_some_and(Replica::is_cut_off)
+            || self.takes_all()
+    }
+
+    /// A paused replica takes all requests, and one that cannot lead refuses them at once.
+    fn takes_all(&self) -> bool {
+        !self.node.is_unattended()
             || self.node.check_leads().is_err()
             || self.flow.refusal.is_some()
     }
