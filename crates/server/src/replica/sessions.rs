@@ -2,6 +2,7 @@
 
 pub(crate) mod messages;
 pub(crate) mod packing;
+mod presence;
 
 use std::fmt;
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use crate::replica::event_throttle::{EXCERPT_BYTES, Subscriber, WHOLE_BYTES};
 use crate::replica::handle::ReplicaHandle;
 use crate::replica::sessions::messages::{MonitorReport, MonitorRequest, Welcome};
 use crate::replica::sessions::packing::pack;
+use crate::replica::sessions::presence::Presence;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Effect};
@@ -100,19 +102,21 @@ impl MonitorHost for MonitorSessions {
         Box::pin(async move {
             let (replica, name) = (&host.replica, printable(&hello.name));
             info!("monitor {name} attaches to {}", replica.id);
-            // The replica may stop at any time, and all its operations then fail.
-            if !hello.read_only {
-                host.act(&hello, MonitorAction::Attach).await.ok();
-            }
+            let presence = Presence::new(replica, (!hello.read_only).then(|| name.clone()));
+            presence.note_request().await;
             let mut end = SessionEnd::default();
-            host.run(&hello, stream, &mut end).await;
+            tokio::select! {
+                biased;
+                _ = host.run(&hello, stream, &presence, &mut end) => {}
+                () = presence.watch_silence() => {}
+            }
             host.remove_breakpoints(&hello, &mut end).await;
             info!("monitor {name} has left {}", replica.id);
-            if !hello.read_only && !end.is_on_purpose {
+            if !end.is_on_purpose {
                 // Its connection may only be interrupted.
                 tokio::time::sleep(host.timeout).await;
-                host.act(&hello, MonitorAction::Forget).await.ok();
             }
+            presence.set(false).await;
         })
     }
 }
@@ -132,6 +136,7 @@ impl MonitorSessions {
         &self,
         hello: &MonitorHello,
         mut stream: MonitorStream,
+        presence: &Presence<'_>,
         end: &mut SessionEnd,
     ) -> Option<()> {
         let (reports, mut events) = mpsc::unbounded_channel();
@@ -163,34 +168,38 @@ impl MonitorSessions {
                     // Encoding takes long, and the replica shares its threads with this session.
                     tokio::task::yield_now().await;
                 }
-                request = stream.incoming.next() => match decode(&request?.ok()?)? {
-                    MonitorRequest::Acknowledge { weight, limit } => {
+                request = stream.incoming.next() => {
+                    let request = decode(&request?.ok()?)?;
+                    if !end.is_on_purpose {
+                        presence.note_request().await;
+                    }
+                    if let MonitorRequest::Acknowledge { weight, limit } = request {
                         backlog.acknowledge(weight);
                         backlog.set_limit(limit.unwrap_or(BACKLOG_MAX).min(BACKLOG_MAX));
+                        continue;
                     }
-                    request => {
-                        if let MonitorRequest::Execute(_, UserOperation::SetConditions(new)) = &request
-                            && !hello.read_only
-                        {
-                            end.has_breakpoints = !new.breakpoints.is_empty();
-                        }
-                        // Its session no longer counts, so nothing would end what it sets.
-                        if end.is_on_purpose {
-                            return None;
-                        }
-                        end.is_on_purpose = matches!(request, MonitorRequest::Leave(_));
-                        if end.is_on_purpose {
-                            // Before the answer, so that the user's next monitor cannot meet them.
-                            self.remove_breakpoints(hello, end).await;
-                        }
-                        let result = self.execute(request, hello).await;
-                        // All events of the operation are in the channel now.
-                        let waiting = std::iter::from_fn(|| events.try_recv().ok());
-                        let mut batch = to_messages(waiting);
-                        batch.push(result);
-                        stream.outgoing.send(pack(batch)).await.ok()?;
+                    // Its session no longer counts, so nothing would end what it sets.
+                    if end.is_on_purpose {
+                        return None;
                     }
-                },
+                    if let MonitorRequest::Execute(_, UserOperation::SetConditions(new)) = &request
+                        && !hello.read_only
+                    {
+                        end.has_breakpoints = !new.breakpoints.is_empty();
+                    }
+                    end.is_on_purpose = matches!(request, MonitorRequest::Leave(_));
+                    if end.is_on_purpose {
+                        // Before the answer, so that the user's next monitor cannot meet them.
+                        self.remove_breakpoints(hello, end).await;
+                        presence.set(false).await;
+                    }
+                    let result = self.execute(request, hello).await;
+                    // All events of the operation are in the channel now.
+                    let waiting = std::iter::from_fn(|| events.try_recv().ok());
+                    let mut batch = to_messages(waiting);
+                    batch.push(result);
+                    stream.outgoing.send(pack(batch)).await.ok()?;
+                }
             }
         }
     }
@@ -233,13 +242,7 @@ impl MonitorSessions {
                 let step = done.map(|()| step.try_recv().ok().map(Box::new));
                 return MonitorReport::Result(number, step.map_err(|error| error.to_string()));
             }
-            MonitorRequest::Leave(number) => {
-                if !hello.read_only {
-                    // A replica that has stopped has no conditions.
-                    self.act(hello, MonitorAction::Forget).await.ok();
-                }
-                return MonitorReport::Result(number, Ok(None));
-            }
+            MonitorRequest::Leave(number) => return MonitorReport::Result(number, Ok(None)),
             MonitorRequest::Execute(number, operation) => (number, operation),
             MonitorRequest::Acknowledge { .. } => unreachable!("the caller handles it"),
         };

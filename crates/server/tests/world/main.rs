@@ -8,6 +8,7 @@
 //! The runs do not use `turmoil`, which can neither freeze a process nor time out a connection. The end-to-end tests
 //! cover what they lack: TLS, the monitor and the kernel.
 
+mod backlog;
 mod changes;
 mod clients;
 mod cluster;
@@ -23,6 +24,7 @@ mod isolation;
 mod load;
 mod log;
 mod minority;
+mod monitors;
 mod network;
 mod operator;
 mod overload;

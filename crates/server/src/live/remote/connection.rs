@@ -1,7 +1,7 @@
 //! The monitor's end of the session with one replica.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -10,7 +10,9 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
 
 use crate::net::monitor::{MonitorHello, MonitorStream, attach};
 use crate::replica::driver::UserOperation;
-use crate::replica::sessions::messages::{MonitorReport, MonitorRequest, Welcome};
+use crate::replica::sessions::messages::{
+    HEARTBEAT_INTERVAL, MonitorReport, MonitorRequest, Welcome,
+};
 use crate::replica::sessions::packing::unpack;
 use crate::security::credentials::Credentials;
 use epaxos_observe::control::backlog::Backlog;
@@ -67,9 +69,9 @@ pub(super) struct MonitorConnection {
     pub items: mpsc::UnboundedSender<(ReplicaId, SessionItem)>,
     /// The events that the monitor has not processed yet, of all replicas.
     pub backlog: Arc<Backlog>,
-    /// The last known network conditions, which all connections share. A new process of a replica
-    /// receives them.
-    pub conditions: Arc<Mutex<NetworkConditions>>,
+    /// The network conditions, if this monitor has set them last. All connections share them, and a new process of a
+    /// replica receives them. Those of another monitor would then outlast it.
+    pub conditions: Arc<Mutex<Option<NetworkConditions>>>,
     /// The process of the last session.
     pub process: Option<u128>,
     /// Whether to discard the events before [`MonitorReport::Begin`].
@@ -81,7 +83,7 @@ pub(super) struct MonitorConnection {
 pub(super) enum SessionStart {
     /// With the monitor, which takes over the conditions of the replica.
     First,
-    /// Later. The replica takes over the conditions of the monitor.
+    /// Later. The replica takes over the conditions that the monitor has set.
     Later,
     /// Later, for an empty replica whose first step in the run will be a wipe.
     BeforeWipe,
@@ -146,6 +148,8 @@ impl MonitorConnection {
         let mut state = SessionState::default();
         let mut tick = interval(ACKNOWLEDGE_INTERVAL);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut heartbeat = interval(HEARTBEAT_INTERVAL);
+        heartbeat.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let failure = loop {
             let request = tokio::select! {
                 request = self.requests.recv() => Some(self.encode_request(request?, &mut state)),
@@ -174,6 +178,9 @@ impl MonitorConnection {
                         MonitorRequest::Acknowledge { weight, limit }
                     })
                 }
+                _ = heartbeat.tick() => {
+                    Some(MonitorRequest::Acknowledge { weight: 0, limit: self.backlog.limit() })
+                }
             };
             if let Some(request) = request {
                 // If the session has ended, the stream of reports says why.
@@ -191,7 +198,7 @@ impl MonitorConnection {
         let number = state.next_number();
         state.pending.insert(number, done);
         if let RemoteOperation::Execute(UserOperation::SetConditions(new)) = &operation {
-            self.remember(new);
+            *self.own_conditions() = Some((**new).clone());
         }
         match operation {
             RemoteOperation::Execute(operation) => MonitorRequest::Execute(number, operation),
@@ -230,8 +237,9 @@ impl MonitorConnection {
                     state.unacknowledged += event.weight();
                 }
                 MonitorReport::Event(event) => {
-                    if let ClusterEvent::ChangedBy { conditions, .. } = &event {
-                        self.remember(conditions);
+                    if let ClusterEvent::ChangedBy { by, conditions } = &event {
+                        *self.own_conditions() =
+                            (**by == self.hello.name).then(|| conditions.clone());
                     }
                     let weight = event.weight();
                     state.unacknowledged += weight;
@@ -265,21 +273,18 @@ impl MonitorConnection {
             self.report(SessionItem::Event(event));
         }
         if !resumes {
-            self.remember(&welcome.conditions);
             self.report(SessionItem::Welcome(welcome));
         } else if !is_new {
             // Another monitor may have changed the conditions in the meantime.
             let (by, conditions) = ("another monitor".into(), welcome.conditions);
-            self.remember(&conditions);
+            self.own_conditions().take_if(|own| *own != conditions);
             self.report(SessionItem::Event(ClusterEvent::ChangedBy { by, conditions }));
         }
-        let known = || self.conditions.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        (is_new && !self.hello.read_only).then(known)
+        self.own_conditions().clone().filter(|_| is_new && !self.hello.read_only)
     }
 
-    fn remember(&self, conditions: &NetworkConditions) {
-        let mut known = self.conditions.lock().unwrap_or_else(PoisonError::into_inner);
-        known.clone_from(conditions);
+    fn own_conditions(&self) -> MutexGuard<'_, Option<NetworkConditions>> {
+        self.conditions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn unreachable(&self, failure: &str) -> ControlError {

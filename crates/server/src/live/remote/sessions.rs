@@ -25,7 +25,7 @@ pub(super) struct Sessions {
     pub tasks: Tasks,
     items: mpsc::UnboundedSender<(ReplicaId, SessionItem)>,
     backlog: Arc<Backlog>,
-    conditions: Arc<Mutex<NetworkConditions>>,
+    conditions: Arc<Mutex<Option<NetworkConditions>>>,
     runtime: Handle,
 }
 

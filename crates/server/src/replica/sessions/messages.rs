@@ -1,6 +1,8 @@
 //! The messages between a replica and a monitor in another process. The names of their fields and
 //! variants belong to the [encoding](epaxos_observe::events::encoding).
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use crate::replica::driver::UserOperation;
@@ -15,6 +17,9 @@ pub(crate) fn format() -> String {
     FORMAT.to_owned()
 }
 
+/// How often a monitor shows that it still runs, with an [acknowledgement](MonitorRequest::Acknowledge) of nothing.
+pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+
 /// A request of a monitor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum MonitorRequest {
@@ -28,7 +33,7 @@ pub(crate) enum MonitorRequest {
     Execute(u64, UserOperation),
     /// Return the step that an input would cause now, under this number.
     Preview(u64, PendingInput),
-    /// The monitor leaves on purpose, and its conditions stay. The result has this number.
+    /// The monitor leaves on purpose, and its conditions end at once. The result has this number.
     Leave(u64),
 }
 
