@@ -8,7 +8,7 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::cli::files::write_error;
 use crate::cli::interrupt::Interrupt;
-use crate::cli::output::print;
+use crate::cli::output::{notify, print};
 use crate::cli::{resources, terminal};
 use crate::tools::simulate::merge::{SearchResult, SearchVerdict};
 use crate::tools::simulate::{Failure, SimulationSearch};
@@ -97,5 +97,12 @@ pub(crate) fn record(search: &SimulationSearch, seed: u64, file: &Path) -> anyho
     let interrupt = Interrupt::listen()?;
     let out = out.file(IfExists::Keep).map_err(write_error)?;
     out.write(recording.as_bytes())?;
+    let lacking = search.unrecorded_conditions(seed).join(" and ");
+    if !lacking.is_empty() {
+        notify(&format!(
+            "epaxos-tui: a replay cannot have {lacking}, so {} is the whole run of seed {seed} without them",
+            file.display()
+        ));
+    }
     Ok(interrupt.check()?)
 }

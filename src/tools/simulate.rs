@@ -25,7 +25,9 @@ use epaxos_core::sim::coverage::Coverage;
 use epaxos_core::sim::plan::{DiskModel, Plan};
 use epaxos_core::sim::schedule::{ScriptWriter, flags};
 use epaxos_core::sim::shrink::shrink;
-use epaxos_core::sim::simulation::{Finding, SimulationRun, check_random_run, random_run, replay};
+use epaxos_core::sim::simulation::{
+    Finding, SimulationRun, check_random_run_while, random_run, replay,
+};
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_observe::network::topology::Topology;
 use epaxos_observe::view::View;
@@ -135,10 +137,19 @@ impl SimulationSearch {
         json
     }
 
-    /// Records the run of a seed, with or without a violation, for the monitor. A recording has no
-    /// lost writes, so this is the run of the [scriptable](Plan::scriptable) plan.
+    /// Names the conditions of a seed's run that its [recording](Self::recording) lacks.
+    pub(crate) fn unrecorded_conditions(&self, seed: u64) -> Vec<&'static str> {
+        let plan = self.plan(seed);
+        let mut conditions = unscriptable_conditions(&plan);
+        conditions.extend(plan.has_lasting_faults().then_some("lasting faults"));
+        conditions
+    }
+
+    /// Records the whole run of a seed, with or without a violation, for the monitor. A replay has no
+    /// lost writes and no server mode, so this is the run of the [scriptable](Plan::scriptable) plan.
     pub fn recording(&self, seed: u64) -> Result<String, String> {
-        let mut plan = self.plan(seed).scriptable();
+        // Lasting faults need server mode, and would leave a gap in the script.
+        let mut plan = Plan { lasting: false, ..self.plan(seed).scriptable() };
         // A trace does not contain this threshold, and `check` assumes the default.
         let (thresholds, writes) =
             (&mut plan.config.options.thresholds, Threshold::RememberedWrites);
@@ -187,7 +198,10 @@ impl SimulationSearch {
                     if seed >= end.load(Ordering::Relaxed) || self.ended.is_cancelled() {
                         break;
                     }
-                    let run = check_random_run(&self.plan(seed));
+                    let is_wanted = || !self.ended.is_cancelled();
+                    let Some(run) = check_random_run_while(&self.plan(seed), &is_wanted) else {
+                        break;
+                    };
                     coverage.add(&run.coverage);
                     if let Some(kind) = ViolationKind::of(seed, &run) {
                         if self.keeps_going {
@@ -239,6 +253,17 @@ impl SimulationSearch {
     }
 }
 
+/// Names the conditions that [`Plan::scriptable`] takes from a plan.
+fn unscriptable_conditions(plan: &Plan) -> Vec<&'static str> {
+    let conditions = [
+        (plan.unattended, "replicas in server mode"),
+        (plan.disks != DiskModel::Immediate, "late writes"),
+        (plan.anonymous, "anonymous clients"),
+        (plan.sweeps, "sweeps"),
+    ];
+    conditions.into_iter().filter_map(|(applies, name)| applies.then_some(name)).collect()
+}
+
 /// Suppresses panic messages of simulation threads. A replica panics when it finds an inconsistent
 /// state. The simulation catches the panic and reports it as a violation. Without this hook, the
 /// shortening of a run would print the same panic a thousand times.
@@ -276,22 +301,11 @@ impl Failure {
             head.remark(&format!(
                 "The run has {}, which a script cannot cause.\n\
                  This script lists its acts, but only the seed reproduces the violation.",
-                self.unscriptable_conditions().join(" and ")
+                unscriptable_conditions(&self.plan).join(" and ")
             ));
         }
         let body = self.shrunken.script.as_ref().map(ToString::to_string).unwrap_or_default();
         format!("{head}\n{body}")
-    }
-
-    /// Names the conditions that [`Plan::scriptable`] takes from the plan.
-    fn unscriptable_conditions(&self) -> Vec<&'static str> {
-        let conditions = [
-            (self.plan.unattended, "replicas in server mode"),
-            (self.plan.disks != DiskModel::Immediate, "late writes"),
-            (self.plan.anonymous, "anonymous clients"),
-            (self.plan.sweeps, "sweeps"),
-        ];
-        conditions.into_iter().filter_map(|(applies, name)| applies.then_some(name)).collect()
     }
 
     /// Returns the command that finds the violation again.

@@ -46,6 +46,8 @@ pub struct Plan {
     pub config: ClusterConfig,
     /// Whether replicas are unattended, as servers are. The seed selects which, and when.
     pub unattended: bool,
+    /// Whether some faults may stay while a majority must serve. The seed selects if they do, and which.
+    pub lasting: bool,
     /// The number of keys.
     pub keys: u8,
     /// Writes, in percent of the operations.
@@ -334,6 +336,7 @@ impl Plan {
             steady_load: false,
             sweeps: false,
             unattended: false,
+            lasting: true,
             transactions: false,
             changes: 0,
             partitions,

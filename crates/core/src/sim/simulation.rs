@@ -99,6 +99,9 @@ const LIVENESS: &str = "liveness";
 /// The name of the property that under steady load every command is executed within a bounded time.
 const STEADY_LOAD: &str = "steady-load";
 
+/// Stands in the place of a property, to end a run early.
+const UNWANTED: &str = "unwanted";
+
 /// The result of a run.
 #[derive(Clone, Debug)]
 pub struct SimulationRun {
@@ -117,6 +120,8 @@ pub struct SimulationRun {
 /// A run in progress.
 struct Simulation<'a> {
     plan: &'a Plan,
+    /// Says whether the run should go on.
+    is_wanted: &'a dyn Fn() -> bool,
     rng: Rng,
     machines: Vec<Machine>,
     attendance: Attendance,
@@ -173,13 +178,22 @@ pub fn random_run(plan: &Plan) -> SimulationRun {
 /// Like [`random_run`], but returns the actions only of a run with a violation. This is faster: to
 /// record a message, the simulator must compare it with all older ones.
 pub fn check_random_run(plan: &Plan) -> SimulationRun {
-    let run = Simulation::new(plan, RecordedParts::Nothing).run_at_random();
-    if run.finding.is_none() {
-        return run;
+    check_random_run_while(plan, &|| true).expect("the run is wanted")
+}
+
+/// Like [`check_random_run`], but returns `None` soon after the run is no longer wanted.
+pub fn check_random_run_while(plan: &Plan, is_wanted: &dyn Fn() -> bool) -> Option<SimulationRun> {
+    let run = |parts| {
+        let run = Simulation { is_wanted, ..Simulation::new(plan, parts) }.run_at_random();
+        run.finding.as_ref().is_none_or(|finding| finding.property != UNWANTED).then_some(run)
+    };
+    let checked = run(RecordedParts::Nothing)?;
+    if checked.finding.is_none() {
+        return Some(checked);
     }
-    let recorded = random_run(plan);
-    assert_eq!(recorded.finding, run.finding, "seed {} does not determine its run", plan.seed);
-    recorded
+    let recorded = run(RecordedParts::Actions)?;
+    assert_eq!(recorded.finding, checked.finding, "seed {} does not determine its run", plan.seed);
+    Some(recorded)
 }
 
 /// Repeats the given actions under the conditions of a plan. With `write_script`, also writes the
@@ -238,6 +252,7 @@ impl<'a> Simulation<'a> {
         coverage.modes.runs[attendance.mode as usize] = 1;
         Self {
             plan,
+            is_wanted: &|| true,
             // A different sequence from the one that created the plan.
             rng: Rng::with_seed(!plan.seed),
             machines: ReplicaId::all(config.replicas())
@@ -529,6 +544,10 @@ impl<'a> Simulation<'a> {
     }
 
     fn wake(&mut self, id: ReplicaId) -> Checked {
+        // Only timers can keep a run going for long.
+        if !(self.is_wanted)() {
+            return Err(self.finding(UNWANTED, String::new()));
+        }
         let due = self.host(id).due().expect("the replica has a timer");
         // The command wake sets the clock up to the timer by itself.
         if self.now > due {

@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 use fastrand::Rng;
 
 use crate::sim::counter::Counter;
+use crate::sim::plan::Plan;
 use crate::sim::simulation::{Checked, LIVENESS, SETTLING_MAX, Simulation};
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::terms::command::Operation;
@@ -21,9 +22,10 @@ struct LastingFaults {
 }
 
 impl LastingFaults {
-    /// Returns the faults of a seed. A quarter of the seeds have some.
-    fn of(seed: u64, replicas: usize) -> Option<Self> {
-        let mut rng = Rng::with_seed(seed ^ LASTING);
+    /// Returns the faults of a plan. A quarter of the seeds have some. In runs with changes, replicas stay down instead.
+    fn of(plan: &Plan) -> Option<Self> {
+        let replicas = plan.config.replicas();
+        let mut rng = Rng::with_seed(plan.seed ^ LASTING);
         let mut ids: Vec<_> = ReplicaId::all(replicas).collect();
         rng.shuffle(&mut ids);
         let majority: ReplicaSet = ids.into_iter().take(replicas / 2 + 1).collect();
@@ -33,7 +35,7 @@ impl LastingFaults {
             cut[from.index()] =
                 from.successors(replicas).filter(may_be_cut).filter(|_| rng.bool()).collect();
         }
-        (rng.u8(..4) == 0).then_some(Self { majority, cut })
+        (rng.u8(..4) == 0 && plan.lasting && plan.changes == 0).then_some(Self { majority, cut })
     }
 
     fn is_cut(&self, from: ReplicaId, to: ReplicaId) -> bool {
@@ -41,11 +43,17 @@ impl LastingFaults {
     }
 }
 
+impl Plan {
+    /// Whether the run has a phase in which faults stay.
+    pub fn has_lasting_faults(&self) -> bool {
+        LastingFaults::of(self).is_some()
+    }
+}
+
 impl Simulation<'_> {
-    /// Checks that each replica of a majority reads all keys. In runs with changes, replicas stay down instead.
+    /// Checks that each replica of a majority reads all keys.
     pub(super) fn lasting_phase(&mut self) -> Checked {
-        let faults = LastingFaults::of(self.plan.seed, self.replica_count());
-        let Some(faults) = faults.filter(|_| self.plan.changes == 0) else { return Ok(()) };
+        let Some(faults) = LastingFaults::of(self.plan) else { return Ok(()) };
         self.coverage[Counter::Lasting] += 1;
         for id in faults.majority.iter().filter(|id| !self.is_up(*id)).collect::<Vec<_>>() {
             self.restart(id)?;
@@ -185,9 +193,10 @@ const LASTING: u64 = 0x6c61_7374_696e_6721;
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+
     use super::*;
-    use crate::sim::plan::Plan;
-    use crate::sim::simulation::{RecordedParts, check_random_run};
+    use crate::sim::simulation::{RecordedParts, check_random_run, check_random_run_while};
     use epaxos_protocol::rules::Rules;
     use epaxos_protocol::rules::node::NodeRules;
 
@@ -222,6 +231,14 @@ mod tests {
         plan.config.options.rules = Box::leak(Rules { node, ..Rules::STANDARD }.into());
         let finding = check_random_run(&plan).finding.unwrap();
         assert!(finding.sentence.contains(" does not answer"), "{finding:?}");
+    }
+
+    #[test]
+    fn a_run_that_is_no_longer_wanted_ends_at_its_next_timer() {
+        let asked = Cell::new(0);
+        let is_wanted = || asked.replace(asked.get() + 1) < 3;
+        assert!(check_random_run_while(&Plan::from_seed(652, Some(7)), &is_wanted).is_none());
+        assert_eq!(asked.get(), 4);
     }
 
     #[test]
