@@ -90,7 +90,7 @@ pub(crate) fn require(files: u64, threads: usize) -> anyhow::Result<()> {
 pub(super) fn embedded_files(replicas: usize, has_data: bool) -> u64 {
     let replicas = replicas as u64;
     let stored = if has_data { DATA_FILES * replicas } else { 0 };
-    OWN_FILES + replicas + 2 * replicas * replicas + stored
+    OWN_FILES + 2 * replicas + 2 * replicas * replicas + stored
 }
 
 /// Returns the number of files for replicas in other processes: per link, a listener and two

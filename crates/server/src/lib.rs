@@ -28,7 +28,7 @@
 //! # }
 //! ```
 //!
-//! A replica that listens beyond the loopback interface needs an [`AccessPolicy`], usually with [`Credentials`].
+//! A replica for other users or hosts needs an [`AccessPolicy`], usually with [`Credentials`].
 //!
 //! The names in this introduction keep working in later releases. The rest may change.
 

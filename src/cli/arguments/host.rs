@@ -23,7 +23,7 @@ pub(crate) struct HostArguments {
     #[cfg(feature = "otlp")]
     #[arg(long, value_name = "URL", help_heading = "Host")]
     pub otlp: Option<String>,
-    /// Listen beyond the loopback interface without TLS, on a network that you trust
+    /// Serve other users and hosts without TLS, on a machine and a network that you trust
     #[arg(long, conflicts_with = "tls-ca", help_heading = "Security")]
     pub insecure: bool,
     /// The credentials of the replica.

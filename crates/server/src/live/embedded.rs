@@ -172,13 +172,12 @@ fn bind(options: &ClusterOptions, id: ReplicaId) -> Result<(Port, String), Start
     let listed = options.endpoints.iter().flatten().chain(&options.spare_endpoints).nth(id.index());
     let listener = listen(id, listed.map_or(LOOPBACK, String::as_str))?;
     let endpoint = listed.cloned().map_or_else(|| local(&listener), Ok)?;
-    options.check_access(id, &endpoint, &listener)?;
     // Nobody has chosen this port, so no other process has a reason to call it.
     if options.endpoints.is_none() && options.access == AccessPolicy::Local {
         let private = listener.into_private();
         return Ok((private.map_err(|error| listen_error(id, endpoint.clone(), error))?, endpoint));
     }
-    Ok((listener, endpoint))
+    Ok((options.restrict_access(id, &endpoint, listener)?, endpoint))
 }
 
 fn local(listener: &Port) -> Result<String, StartError> {

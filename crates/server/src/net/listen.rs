@@ -14,6 +14,7 @@ use tokio::time::timeout;
 
 use crate::net::peers::liveness::{Distance, WatchedListener};
 use crate::net::service::own_process::{PrivateAddress, PrivateListener};
+use crate::net::service::own_user::{Callers, OwnUserListener};
 use crate::world::{self, Listener};
 
 /// A port that this process has taken, and does not serve yet.
@@ -21,6 +22,8 @@ pub(crate) enum Port {
     System(TcpListener),
     /// One that serves only this process.
     Private(PrivateAddress, TcpListener),
+    /// One that serves only this user and root.
+    OwnUser(Callers, TcpListener),
     /// One of another [`World`](world::World).
     Other(Box<dyn Listener>),
 }
@@ -40,10 +43,18 @@ impl Port {
         Ok(Self::Private(PrivateAddress::new(listener.local_addr()?), listener))
     }
 
+    /// Lets a port of the loopback interface serve at most this user and root.
+    pub(crate) fn without_other_users(self) -> io::Result<Self> {
+        let Self::System(listener) = self else { return Ok(self) };
+        Ok(Self::OwnUser(Callers::of(listener.local_addr()?)?, listener))
+    }
+
     /// Returns its address in the operating system.
     pub(crate) fn address(&self) -> io::Result<SocketAddr> {
         match self {
-            Self::System(listener) | Self::Private(_, listener) => listener.local_addr(),
+            Self::System(listener) | Self::Private(_, listener) | Self::OwnUser(_, listener) => {
+                listener.local_addr()
+            }
             Self::Other(_) => Ok((Ipv4Addr::UNSPECIFIED, 0).into()),
         }
     }
@@ -58,6 +69,9 @@ impl Port {
             (Self::Other(listener), _) => listener,
             (Self::Private(address, listener), _) => {
                 Box::new(PrivateListener { address, listener: register(listener)? })
+            }
+            (Self::OwnUser(callers, listener), _) => {
+                Box::new(OwnUserListener::new(Self::System(listener).open(distance)?, callers))
             }
             (Self::System(listener), Distance::SameProcess) => register(listener)?.into(),
             (Self::System(listener), Distance::Network) => {

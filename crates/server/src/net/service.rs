@@ -16,5 +16,6 @@ pub(crate) mod heartbeat;
 pub(crate) mod http;
 pub(crate) mod next_number;
 pub(crate) mod own_process;
+pub(crate) mod own_user;
 pub(crate) mod throttle;
 pub(crate) mod trouble;

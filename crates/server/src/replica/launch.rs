@@ -296,8 +296,7 @@ impl ClusterContext {
         let endpoint = endpoints.into_iter().nth(id.index());
         let endpoint = endpoint.filter(|it| Some(it) != self.configured.get(id).as_ref())?;
         let listener = Port::at(&endpoint).ok()?;
-        options.check_access(id, &endpoint, &listener).ok()?;
-        Some((listener, endpoint))
+        Some((options.restrict_access(id, &endpoint, listener).ok()?, endpoint))
     }
 
     /// Starts the gRPC services of a replica.

@@ -178,25 +178,27 @@ impl ClusterOptions {
     }
 
     /// Checks that a replica may accept connections at `listener`, and that the certificate is its
-    /// own.
-    pub(crate) fn check_access(
+    /// own. Returns the listener, which then admits only whom the policy permits.
+    pub(crate) fn restrict_access(
         &self,
         replica: ReplicaId,
         endpoint: &str,
-        listener: &Port,
-    ) -> Result<(), StartError> {
+        listener: Port,
+    ) -> Result<Port, StartError> {
         match &self.access {
             AccessPolicy::Certificates(Credentials { identity, .. })
                 if *identity != PeerIdentity::Replica(replica) =>
             {
                 Err(StartError::Certificate { replica, found: identity.clone() })
             }
-            AccessPolicy::Certificates(_) | AccessPolicy::Everyone => Ok(()),
+            AccessPolicy::Certificates(_) | AccessPolicy::Everyone => Ok(listener),
             AccessPolicy::Local => {
-                let address = listener.address();
-                let is_local = address.is_ok_and(|at| at.ip().to_canonical().is_loopback());
-                let endpoint = endpoint.to_owned();
-                is_local.then_some(()).ok_or(StartError::Insecure { replica, endpoint })
+                if !listener.address().is_ok_and(|at| at.ip().to_canonical().is_loopback()) {
+                    return Err(StartError::Insecure { replica, endpoint: endpoint.to_owned() });
+                }
+                listener
+                    .without_other_users()
+                    .map_err(|cause| StartError::UnknownCallers { replica, cause })
             }
         }
     }
@@ -304,6 +306,17 @@ pub enum StartError {
         replica: ReplicaId,
         /// Its endpoint.
         endpoint: String,
+    },
+    /// The system does not tell which user has opened a connection.
+    #[error(
+        "this system does not tell {replica} which user calls it ({cause}), so every user could read and change \
+         the data; use --tls-ca, --tls-cert and --tls-key, or --insecure on a machine that you trust"
+    )]
+    UnknownCallers {
+        /// The replica.
+        replica: ReplicaId,
+        /// Why it could not ask.
+        cause: io::Error,
     },
     /// The certificate belongs to another process.
     #[error("the certificate of --tls-cert belongs to {found}, not to epaxos://replica/{}", replica.index())]

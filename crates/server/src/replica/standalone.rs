@@ -69,7 +69,7 @@ impl Standalone {
             }
             None => (listen(id, endpoint)?, endpoint.clone()),
         };
-        options.check_access(id, &address, &listener)?;
+        let listener = options.restrict_access(id, &address, listener)?;
         let bound = listener.address().map_err(|error| listen_error(id, address.clone(), error))?;
         let credentials = options.access.credentials();
         let host = endpoint.rsplit_once(':').map_or(&**endpoint, |(host, _)| host);

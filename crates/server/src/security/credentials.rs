@@ -33,7 +33,7 @@ pub struct Credentials {
 /// Who may connect to a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum AccessPolicy {
-    /// Every process on the same machine. The replica listens only on the loopback interface.
+    /// The processes of the same user and of root. The replica listens only on the loopback interface, and only on Linux.
     #[default]
     Local,
     /// Every process that reaches the replica.

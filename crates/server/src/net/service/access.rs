@@ -6,7 +6,7 @@
 //! | client | requests on the store; health, status and reflection |
 //! | operator | the calls of a client; sessions of monitors; backups; changes of the members |
 //!
-//! Without TLS, every client may make every call.
+//! Without TLS, every client that [may connect](super::own_user) may make every call.
 
 use tonic::codegen::http::HeaderMap;
 

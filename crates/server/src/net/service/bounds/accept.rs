@@ -30,8 +30,8 @@ pub(crate) fn incoming(
     uses_tls: bool,
 ) -> impl Stream<Item = ServerConnection> {
     let listener = listener.into();
-    let rejecting = Arc::new(Semaphore::new(if uses_tls { 0 } else { REJECTING_MAX }));
-    let acceptor = Acceptor { listener, bounds, name, rejecting };
+    let rejections = if uses_tls { Rejections::silent() } else { Rejections::explained() };
+    let acceptor = Acceptor { listener, bounds, name, rejections };
     futures::stream::unfold(acceptor, async move |mut acceptor| {
         let connection = acceptor.next().await;
         Some((connection, acceptor))
@@ -42,8 +42,7 @@ struct Acceptor {
     listener: Box<dyn Listener>,
     bounds: Arc<Bounds>,
     name: String,
-    /// Permits for tasks that explain a rejection to the client.
-    rejecting: Arc<Semaphore>,
+    rejections: Rejections,
 }
 
 impl Acceptor {
@@ -82,16 +81,30 @@ impl Acceptor {
             let why = format!("{limit} are open, which is the limit");
             warn!("{} rejected a connection from {from}: {why}{more}", self.name);
         });
-        // If many connections are rejected at once, the others close without an explanation.
-        if let Ok(permit) = self.rejecting.clone().try_acquire_owned() {
-            let reason = format!("{} has {limit} connections open; try again later", self.name);
+        let reason = format!("{} has {limit} connections open; try again later", self.name);
+        self.rejections.close(stream, GoawayCode::EnhanceYourCalm, reason);
+    }
+}
+
+/// Permits for tasks that explain a rejection to the client.
+pub(crate) struct Rejections(Arc<Semaphore>);
+
+impl Rejections {
+    pub(crate) fn explained() -> Self {
+        Self(Arc::new(Semaphore::new(REJECTING_MAX)))
+    }
+
+    fn silent() -> Self {
+        Self(Arc::new(Semaphore::new(0)))
+    }
+
+    /// Closes a connection. If many are rejected at once, the others close without an explanation.
+    pub(crate) fn close(&self, stream: Box<dyn Socket>, code: GoawayCode, reason: String) {
+        if let Ok(permit) = self.0.clone().try_acquire_owned() {
             world::spawn(async move {
-                tokio::time::timeout(
-                    REJECTION_TIMEOUT,
-                    send_goaway(stream, GoawayCode::EnhanceYourCalm, &reason),
-                )
-                .await
-                .ok();
+                tokio::time::timeout(REJECTION_TIMEOUT, send_goaway(stream, code, &reason))
+                    .await
+                    .ok();
                 drop(permit);
             });
         }
@@ -111,7 +124,7 @@ fn is_of_one_client(error: &io::Error) -> bool {
 
 /// The error code of a GOAWAY frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum GoawayCode {
+pub(crate) enum GoawayCode {
     /// The client asks for too much.
     EnhanceYourCalm = 0xb,
     /// The connection is not secure enough.
@@ -380,11 +393,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn failures_to_accept_increase_the_delay() {
         let bounds = Bounds::new(Limits::default());
-        let rejecting = Arc::new(Semaphore::new(REJECTING_MAX));
+        let rejections = Rejections::explained();
         let attempts = Arc::new(AtomicUsize::new(0));
         let listener = Box::new(Full(attempts.clone()));
         let name = "R0".to_owned();
-        let mut acceptor = Acceptor { listener, bounds: bounds.clone(), name, rejecting };
+        let mut acceptor = Acceptor { listener, bounds: bounds.clone(), name, rejections };
         let waited = Duration::from_millis(500);
         assert!(tokio::time::timeout(waited, acceptor.next()).await.is_err());
         // At once, and after pauses of 10, 20, 40, 80 and 160 ms.
