@@ -7,6 +7,7 @@ use crate::cli::monitor::MonitorSetup;
 use crate::cli::output::notify;
 use crate::cli::resources;
 use epaxos_files::config::Config;
+use epaxos_files::output::keep_private;
 use epaxos_grade::StartCommand;
 use epaxos_grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
 use epaxos_grade::rules::Scope;
@@ -20,6 +21,10 @@ pub(crate) fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
     let listed = read_config(&arguments.config, arguments.first.replicas)?;
     let options = options(&listed, &arguments.tls, arguments.read_only)?;
     let replicas = options.endpoints.len();
+    // Replicas that the monitor starts have only what its user types.
+    if arguments.start.is_none() {
+        keep_private();
+    }
     let Some(mut monitor) = MonitorSetup::prepare(&arguments.screen, &arguments.outputs, replicas)?
     else {
         return Ok(());

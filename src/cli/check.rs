@@ -13,6 +13,7 @@ use crate::cli::output::print;
 use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
 use epaxos_analysis::export::history;
+use epaxos_files::output::keep_as_private_as;
 use epaxos_files::{FileKind, diagnosis, open_lines};
 use epaxos_protocol::terms::command::{Operation, Outcome, Value};
 use epaxos_screens::command::ids::Screen;
@@ -22,6 +23,7 @@ use epaxos_screens::command::ids::Screen;
 pub(crate) fn run(arguments: &CheckArguments) -> anyhow::Result<()> {
     let initial = arguments.initial.as_deref().map(jepsen::value).transpose();
     let initial = initial.map_err(|reason| UsageError(format!("--initial: {reason}")))?.flatten();
+    keep_as_private_as(&arguments.trace);
     let (report, hint) = report(&arguments.trace, initial.as_ref())?;
     let text = if arguments.json { format!("{}\n", report.to_json()) } else { report.to_text() };
     let printed = print(&text);

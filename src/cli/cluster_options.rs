@@ -9,6 +9,7 @@ use crate::cli::error::UsageError;
 use crate::cli::output::warn_about;
 use epaxos_core::script::topology;
 use epaxos_files::config::Config;
+use epaxos_files::output::keep_private;
 use epaxos_files::{FileKind, read_text};
 use epaxos_observe::network::topology::Topology;
 use epaxos_protocol::round_trips::QuorumOrder;
@@ -36,8 +37,11 @@ pub(crate) fn check_listed(config: &Config, id: u8) -> Result<(), UsageError> {
     Err(UsageError(format!("unknown replica {id}; the configuration lists replicas 0 to {last}")))
 }
 
-/// Returns the options of the cluster in this process.
+/// Returns the options of the cluster in this process. The outputs of a stored cluster are as private as its data.
 pub(crate) fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterOptions> {
+    if arguments.data.is_some() {
+        keep_private();
+    }
     let config = arguments.config.as_deref().map(|path| read_config(path, arguments.replicas));
     let config = config.transpose()?;
     let replicas = config.as_ref().map(|config| config.endpoints.len()).or(arguments.replicas);

@@ -177,7 +177,7 @@ impl OutputFiles {
         }
         if let Some(file) = self.metrics {
             let json = format!("{:#}\n", metrics::to_json(view));
-            check(file.write(json.as_bytes()).map_err(|error| error.to_string()));
+            check(file.write_figures(json.as_bytes()).map_err(|error| error.to_string()));
         }
         for (format, file) in self.exports {
             let written = file.write(export(format, view).as_bytes());

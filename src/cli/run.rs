@@ -24,6 +24,7 @@ use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::file::{Script, ScriptError};
 use epaxos_core::script::session::Unanswered;
 use epaxos_files::alarm::Alarm;
+use epaxos_files::output::keep_private;
 use epaxos_files::streams;
 use epaxos_files::{FileKind, read_text};
 use epaxos_observe::control::cluster::Cluster;
@@ -233,6 +234,7 @@ impl ScriptTarget {
         arguments: &ClusterArguments,
     ) -> anyhow::Result<Self> {
         if let Some(config) = running {
+            keep_private();
             let config = read_config(config, arguments.replicas)?;
             let options = attach::options(&config, tls, false)?;
             let files = resources::client_files(2 * options.endpoints.len());

@@ -1,4 +1,5 @@
-//! Writes a file so that it appears whole or not at all, also after a crash of the machine.
+//! Writes a file so that it appears whole or not at all, also after a crash of the machine. Only the file of
+//! another user is overwritten in place, to keep its owner.
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write};
@@ -24,6 +25,13 @@ pub enum Readers {
     Owner,
 }
 
+impl Readers {
+    /// Returns the mode of a new file, before the umask.
+    pub(crate) fn mode(self) -> u32 {
+        if self == Self::Owner { 0o600 } else { 0o666 }
+    }
+}
+
 /// A temporary file beside its path. Dropping it before [`finish`](Self::finish) removes it.
 #[derive(Debug)]
 pub(crate) struct AtomicFile {
@@ -34,9 +42,11 @@ pub(crate) struct AtomicFile {
 
 impl AtomicFile {
     pub(crate) fn begin(path: &Path, readers: Readers) -> io::Result<Self> {
-        let mode = if readers == Readers::Owner { 0o600 } else { 0o666 };
         let mut builder = tempfile::Builder::new();
-        builder.prefix(".epaxos-").suffix(".tmp").permissions(Permissions::from_mode(mode));
+        builder
+            .prefix(".epaxos-")
+            .suffix(".tmp")
+            .permissions(Permissions::from_mode(readers.mode()));
         let temporary = builder.tempfile_in(folder_of(path)).map_err(|error| {
             // Return the inner error, because the outer one contains the name of the temporary file.
             let inner = error.get_ref().and_then(|error| error.source());
@@ -54,9 +64,16 @@ impl AtomicFile {
     pub(crate) fn finish(self, if_exists: IfExists) -> io::Result<()> {
         let Self { path, readers, temporary } = self;
         if let (Readers::Usual, Ok(before)) = (readers, fs::metadata(&path)) {
-            // Only root can change the owner. Change it before the permissions, because a new owner
-            // can reset some of them.
-            fchown(temporary.as_file(), Some(before.uid()), Some(before.gid())).ok();
+            // Change the owner before the permissions, because a new owner can reset some of them.
+            let owned = fchown(temporary.as_file(), Some(before.uid()), Some(before.gid()));
+            let now = temporary.as_file().metadata()?;
+            // Only root can give a file away, and a new file would lock the owner out of a shared one.
+            if owned.is_err()
+                && (now.uid(), now.gid()) != (before.uid(), before.gid())
+                && if_exists == IfExists::Replace
+            {
+                return overwrite(&path, &temporary);
+            }
             temporary.as_file().set_permissions(before.permissions())?;
         }
         temporary.as_file().sync_all()?;
@@ -89,6 +106,14 @@ pub fn write(
     let file = AtomicFile::begin(path, readers)?;
     file.file().write_all(contents)?;
     file.finish(if_exists)
+}
+
+/// Copies a whole file over another one. The old blocks are used again, so a full disk can only cut off a longer end.
+fn overwrite(path: &Path, source: &NamedTempFile) -> io::Result<()> {
+    let mut file = File::options().write(true).open(path)?;
+    let len = io::copy(&mut source.reopen()?, &mut file)?;
+    file.set_len(len)?;
+    file.sync_all()
 }
 
 fn persist_as_new(temporary: NamedTempFile, path: &Path) -> io::Result<()> {

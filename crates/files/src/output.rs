@@ -7,8 +7,9 @@
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, IsTerminal, Read, Write};
 use std::os::fd::AsFd;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use tempfile::TempDir;
 
@@ -20,6 +21,36 @@ use crate::streams::Blocking;
 pub use crate::atomic::IfExists;
 pub use crate::claims::Claim;
 pub use crate::error::WriteError;
+
+/// Who may read the outputs of this process, if not the usual readers.
+static READERS: OnceLock<Readers> = OnceLock::new();
+
+/// Lets only their owner read the outputs of this process from now on. Call this before it sees the values of a store,
+/// which any output could show.
+pub fn keep_private() {
+    READERS.get_or_init(|| Readers::Owner);
+}
+
+/// Like [`keep_private`], if only its owner can read this input.
+pub fn keep_as_private_as(input: &Path) {
+    if fs::metadata(input)
+        .is_ok_and(|found| found.is_file() && found.permissions().mode() & READ_BY_OTHERS == 0)
+    {
+        keep_private();
+    }
+}
+
+fn readers() -> Readers {
+    READERS.get().copied().unwrap_or(Readers::Usual)
+}
+
+/// Empties a file that stays in its place, and closes it to those who must not read its new content.
+fn empty(file: &File, readers: Readers) -> io::Result<()> {
+    if readers == Readers::Owner {
+        file.set_permissions(Permissions::from_mode(readers.mode()))?;
+    }
+    file.set_len(0)
+}
 
 impl Claim {
     /// Opens the file for writing during the run. A start may still fail, so an old file keeps its content until the
@@ -35,7 +66,16 @@ impl Claim {
                     Ok(_) => StreamStage::InUse,
                     Err(_) => StreamStage::New(path.clone()),
                 };
-                (OpenOptions::new().write(true).create(true).truncate(false).open(path), stage)
+                let mode = readers().mode();
+                (
+                    OpenOptions::new()
+                        .write(true)
+                        .create(true)
+                        .truncate(false)
+                        .mode(mode)
+                        .open(path),
+                    stage,
+                )
             }
             OutputTarget::Descriptor(number) => (open_descriptor(*number), StreamStage::InUse),
         };
@@ -109,7 +149,7 @@ impl Drop for OutputStream {
 impl OutputStream {
     fn begin(&mut self) -> io::Result<()> {
         match std::mem::replace(&mut self.stage, StreamStage::InUse) {
-            StreamStage::Old => self.file.set_len(0).map_err(|error| self.with_name(error)),
+            StreamStage::Old => empty(&self.file, readers()).map_err(|error| self.with_name(error)),
             StreamStage::New(_) | StreamStage::InUse => Ok(()),
         }
     }
@@ -156,6 +196,11 @@ enum WriteMethod {
 impl OutputFile {
     /// Writes the file.
     pub fn write(self, contents: &[u8]) -> Result<(), WriteError> {
+        self.write_for(readers(), contents)
+    }
+
+    /// Writes a file that has no keys and no values, and so need not be [private](keep_private).
+    pub fn write_figures(self, contents: &[u8]) -> Result<(), WriteError> {
         self.write_for(Readers::Usual, contents)
     }
 
@@ -165,7 +210,12 @@ impl OutputFile {
             WriteMethod::Rename(path, if_exists) => {
                 atomic::write(&path, contents, readers, if_exists)
             }
-            WriteMethod::InPlace(path) => fs::write(path, contents),
+            WriteMethod::InPlace(path) => {
+                OpenOptions::new().write(true).open(path).and_then(|mut file| {
+                    empty(&file, readers)?;
+                    file.write_all(contents)
+                })
+            }
             WriteMethod::Stream(file) => Blocking(file).write_all(contents),
         };
         written.map_err(|source| claim.failed(source))
@@ -212,7 +262,7 @@ pub fn write_numbered(
     extension: &str,
     contents: &str,
 ) -> Result<String, WriteError> {
-    let readers = if folder == std::env::temp_dir() { Readers::Owner } else { Readers::Usual };
+    let readers = if folder == std::env::temp_dir() { Readers::Owner } else { readers() };
     let mut number = 1;
     loop {
         let path = folder.join(format!("{stem}-{number}.{extension}"));
@@ -236,6 +286,9 @@ pub(super) fn open_descriptor(number: u32) -> io::Result<File> {
         _ => OpenOptions::new().append(true).open(format!("/dev/fd/{number}")),
     }
 }
+
+/// The rights of the group and of all users to read a file.
+const READ_BY_OTHERS: u32 = 0o044;
 
 /// The maximum number of numbered files.
 const NUMBERS_MAX: u32 = 9_999;

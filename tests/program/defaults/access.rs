@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, Permissions};
 use std::io::Write;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -48,8 +48,14 @@ fn listening(process: &Process) -> Vec<String> {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-fn only_a_configuration_opens_the_replicas_of_a_monitor_to_others() {
-    for (options, is_open) in [("--replicas 3", false), ("--config config.json", true)] {
+fn only_a_configuration_and_an_option_open_the_replicas_of_a_monitor_to_others() {
+    // Without root, the stranger is a second process of the same user.
+    let is_same_user = !geteuid().is_root();
+    for (options, is_open) in [
+        ("--replicas 3", false),
+        ("--config config.json", is_same_user),
+        ("--config config.json --insecure", true),
+    ] {
         let cluster = ProcessCluster::stopped(3);
         let folder = cluster.folder.path();
         let mut command = Command::new(program_path());
@@ -70,6 +76,54 @@ fn only_a_configuration_opens_the_replicas_of_a_monitor_to_others() {
         drop(monitor.child.stdin.take());
         assert!(monitor.wait_for_end().success());
     }
+}
+
+/// Whether a test can have a second user.
+fn is_root() -> bool {
+    let is_root = geteuid().is_root();
+    if !is_root {
+        eprintln!("not tested, because only root can be a second user");
+    }
+    is_root
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
+fn a_replica_refuses_other_users_unless_it_is_insecure() {
+    if !is_root() {
+        return;
+    }
+    let cluster = ProcessCluster::start(3);
+    let folder = cluster.folder.path();
+    cluster.answer(0, &["put", "x", "secret"]);
+    for line in ["propose list", "propose del x", "backup -", "status", "members"] {
+        let refused = stranger(folder, line).output().unwrap();
+        let said = String::from_utf8_lossy(&[refused.stdout, refused.stderr].concat()).into_owned();
+        assert!(
+            said.contains("serves only its own user and root") && !said.contains("secret"),
+            "{line}: {said}"
+        );
+        assert_eq!(refused.status.code(), Some(1), "{line}");
+    }
+    assert!(cluster.answer(1, &["get", "x"]).contains("secret"));
+
+    let open = ProcessCluster::start_with(3, &["--insecure"]);
+    stranger(open.folder.path(), "propose put x 1").assert().success();
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
+fn a_replica_of_another_user_serves_that_user_and_root() {
+    let cluster = ProcessCluster::stopped(3);
+    let folder = cluster.folder.path();
+    let start = |id| {
+        let mut command =
+            stranger(folder, &format!("replica --id {id} --config config.json --in-memory"));
+        Process::with_streams(command.stdout(Stdio::piped()).stderr(Stdio::piped()))
+    };
+    let _replicas = [0, 1, 2].map(start);
+    stranger(folder, "propose --timeout 1m put x theirs").assert().success();
+    assert!(cluster.answer(1, &["get", "x"]).contains("theirs"));
 }
 
 /// Returns a folder and all that it contains.
@@ -115,6 +169,72 @@ fn data_and_state_are_private_also_if_they_were_not() {
     }
 }
 
+fn mode(path: &Path) -> u32 {
+    fs::metadata(path).unwrap().permissions().mode() & 0o777
+}
+
+#[test]
+fn the_outputs_of_an_attached_or_stored_cluster_are_private() {
+    let cluster = ProcessCluster::start(3);
+    let folder = cluster.folder.path();
+    cluster.answer(0, &["put", "x", "secret"]);
+    cluster.write_file("script", "get x\nsettle");
+    let usual = mode(&folder.join("script"));
+    for (name, start, expected) in [
+        ("attached", "attach", 0o600),
+        ("script", "run script --attach config.json", 0o600),
+        ("stored", "--replicas 3 --data stored", 0o600),
+        ("own", "--replicas 3", usual),
+    ] {
+        // Two of the files replace older ones.
+        ["trace", "dot"].iter().for_each(|old| cluster.write_file(&format!("{name}.{old}"), "old"));
+        let outputs = "--record N.recording --trace N.trace --export dot=N.dot --metrics N.metrics";
+        let typed = "get x\nsave N.json\nexport html N.html\n";
+        cluster
+            .piped(&format!("{start} {}", outputs.replace('N', name)), &typed.replace('N', name))
+            .success();
+        cluster
+            .piped(&format!("replay {name}.recording"), &format!("export svg {name}.svg\n"))
+            .success();
+        let typed: &[_] = if name == "script" { &[] } else { &["json", "html"] };
+        for kind in ["recording", "trace", "dot", "svg"].iter().chain(typed) {
+            assert_eq!(mode(&folder.join(format!("{name}.{kind}"))), expected, "{name}.{kind}");
+        }
+        assert_eq!(mode(&folder.join(format!("{name}.metrics"))), usual);
+    }
+    // The state folder keeps every run private, so there the content decides.
+    for (start, expected) in [("--replicas 3", usual), ("--replicas 3 --data stored", 0o600)] {
+        cluster.piped(start, "put y 1\n").success();
+        cluster.piped("resume", &format!("export html resumed-{expected:o}.html\n")).success();
+        assert_eq!(mode(&folder.join(format!("resumed-{expected:o}.html"))), expected);
+        fs::remove_file(folder.join(format!("resumed-{expected:o}.html"))).unwrap();
+    }
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
+fn the_replaced_file_of_a_colleague_keeps_its_owner() {
+    if !is_root() {
+        return;
+    }
+    let cluster = ProcessCluster::stopped(3);
+    let (folder, teacher) = (cluster.folder.path(), 4321);
+    let shared = folder.join("shared");
+    fs::create_dir(&shared).unwrap();
+    set_mode(&shared, 0o777);
+    let file = shared.join("marks.csv");
+    fs::write(&file, "an old row\n".repeat(1000)).unwrap();
+    chown(&file, Some(teacher), Some(NOBODY)).unwrap();
+    set_mode(&file, 0o660);
+    stranger(folder, "bench --virtual --delay 50ms --duration 1s --csv shared/marks.csv")
+        .assert()
+        .success();
+    let now = fs::metadata(&file).unwrap();
+    assert_eq!((now.uid(), now.gid(), mode(&file)), (teacher, NOBODY, 0o660));
+    assert_eq!(cluster.read_file("shared/marks.csv").lines().count(), 2);
+    assert_eq!(tree(&shared), [file, shared.clone()]);
+}
+
 #[test]
 fn a_folder_with_other_files_keeps_its_mode() {
     let cluster = ProcessCluster::stopped(3);
@@ -148,6 +268,17 @@ fn long_a_pause_and_faults_end_with_a_script_however_it_ends() {
     script.signal(Signal::INT);
     script.wait_for_end();
     check_serves();
+}
+
+#[test]
+#[ignore = "long"]
+fn long_a_pause_ends_while_its_monitor_is_stopped() {
+    let cluster = ProcessCluster::start(3);
+    cluster.write_file("waits", "pause\nsleep 10m");
+    let script = cluster.spawn("run waits --attach config.json");
+    wait_for("the pause", || cluster.command("status").ok().is_err().then_some(()));
+    script.signal(Signal::STOP);
+    cluster.command("propose --timeout 2m put x 1").assert().success();
 }
 
 #[test]
