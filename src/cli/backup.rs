@@ -31,7 +31,7 @@ pub(crate) fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
     let stream = large::open_stream("the backup", path).map_err(write_error)?;
     let progress = Progress::new()?;
     let write = |target: Target<'_>| match &arguments.data {
-        Some(data) => folders::back_up(data, target.file(), &progress),
+        Some(data) => folders::back_up(data, target.file(), arguments.accept_loss, &progress),
         None => download::from_cluster(arguments, target, &progress),
     };
     let summary = |name: &dyn Display, (header, replica)| {

@@ -2,11 +2,11 @@
 
 mod class;
 pub(super) mod failure;
+mod guard;
 mod scenarios;
 mod starter;
 
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 
@@ -21,7 +21,6 @@ use epaxos_grade::marks::Marks;
 use epaxos_grade::scenario::Scenario;
 use epaxos_grade::submission::{PROGRAM, folder_names, start_command};
 use epaxos_grade::{Setup, StartCommand, kill_all};
-use epaxos_server::client::status::ask_members;
 
 /// Runs the scenarios, and prints a report for each or the gradebook of a class.
 pub(crate) fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
@@ -48,7 +47,7 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
         terminal::require_screen(Some(terminal::ScreenOption::AlsoInLines("--watch")))?;
     }
     if setup.start.is_none() {
-        check_nothing_stored(&setup)?;
+        guard::check_nothing_stored(&setup)?;
     }
     kill_replicas_on_signal()?;
     let mut failed = 0;
@@ -77,27 +76,6 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
         (failed, all) => Err(anyhow!("{failed} of {all} scenarios failed")),
     }
 }
-
-/// Fails if the running replicas are those of this program, and store keys that a lesson could overwrite.
-fn check_nothing_stored(setup: &Setup) -> anyhow::Result<()> {
-    let endpoints: Vec<_> = setup.endpoints.iter().map(ToString::to_string).collect();
-    let runtime = resources::runtime_here(resources::client_files(2 * endpoints.len()))?;
-    let answers =
-        runtime.block_on(ask_members(&endpoints, setup.credentials.as_ref(), STATUS_TIMEOUT));
-    // A name lookup may outlast the time limit.
-    runtime.shutdown_background();
-    let diagnoses = answers.into_iter().filter_map(|(_, answer)| answer.ok());
-    let mut durable = diagnoses.filter(|diagnosis| diagnosis.durable != Some(false));
-    if durable.any(|diagnosis| diagnosis.figures.is_some_and(|figures| figures.keys > 0)) {
-        let message = "the running cluster stores keys, which a lesson could overwrite; grade an empty cluster, or \
-                       one with --in-memory";
-        return Err(UsageError(message.to_owned()).into());
-    }
-    Ok(())
-}
-
-/// How long a running replica may take to say what it stores. Another implementation need not answer.
-const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the command that starts a replica. `None` if the replicas of `--config` already run.
 fn start(

@@ -10,6 +10,7 @@ use crate::cli::output::{print, table, warn_about};
 use crate::cli::resources;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::client::status::ask_members;
+use epaxos_server::net::client::CallError;
 use epaxos_server::net::service::diagnostics::{Diagnosis, Figures};
 use epaxos_server::net::service::health::Health;
 
@@ -53,12 +54,12 @@ struct Row {
 }
 
 impl Row {
-    fn new(id: ReplicaId, address: String, answer: Result<Diagnosis, String>) -> Self {
+    fn new(id: ReplicaId, address: String, answer: Result<Diagnosis, CallError>) -> Self {
         let (health, reason) = match answer.as_ref().map(|it| &it.health) {
             Ok(Health::Ready) => ("ready", None),
             Ok(Health::Unready(reason)) => ("unready", Some(reason.to_string())),
             Ok(Health::Failed(reason)) => ("failed", Some(reason.to_string())),
-            Err(reason) => ("unreachable", Some(reason.clone())),
+            Err(reason) => ("unreachable", Some(reason.to_string())),
         };
         let durable = answer.as_ref().ok().and_then(|diagnosis| diagnosis.durable);
         let storage = durable.map(|durable| if durable { "disk" } else { "memory" });

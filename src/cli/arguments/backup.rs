@@ -25,6 +25,9 @@ pub(crate) struct BackupArguments {
     /// Copy the stopped replicas in DIR instead; it takes a majority to have every answered write
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, conflicts_with_all = ["config", "replicas", "timeout", "tls-ca"])]
     pub data: Option<PathBuf>,
+    /// With --data, copy also if answered writes may be missing, as with fewer than a majority
+    #[arg(long, requires = "data")]
+    pub accept_loss: bool,
     /// Ask the next replica when one is silent for TIME
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_timeout)]
     pub timeout: Duration,

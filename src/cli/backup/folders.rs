@@ -20,20 +20,21 @@ use epaxos_server::storage::survivor::{Salvage, Survivor};
 pub(super) fn back_up(
     data: &Path,
     file: &File,
+    accepts_loss: bool,
     progress: &Progress,
 ) -> anyhow::Result<(BackupHeader, ReplicaId)> {
     let (first, kin) = choose(data, progress)?;
-    let Salvage { replica, contents, blocked, undecided, standing, members, is_majority } =
-        first.salvage(kin)?;
-    match standing {
-        Standing::Joining => {
-            bail!("{replica} waits to join, and has no data; use the directory of a member")
-        }
-        Standing::Removed(by) => progress.warn(&format!(
-            "epoch {} has removed {replica}, so all later writes are missing",
-            by.number
-        )),
-        Standing::Member => {}
+    let salvage = first.salvage(kin)?;
+    let losses = losses(&salvage);
+    let Salvage { replica, contents, standing, .. } = salvage;
+    if standing == Standing::Joining {
+        bail!("{replica} waits to join, and has no data; use the directory of a member");
+    }
+    if !losses.is_empty() && !accepts_loss {
+        let losses = losses.join("\n  ");
+        bail!(
+            "the backup may lack answered writes; if no other directory survives, add --accept-loss\n  {losses}"
+        );
     }
     let header = BackupHeader::new(contents.values.len() as u64, contents.writes.len() as u64)?;
     progress.begin("writing".to_owned(), header.items());
@@ -43,21 +44,36 @@ pub(super) fn back_up(
         writer.add(item)?;
     }
     writer.target.flush()?;
+    losses.iter().for_each(|loss| progress.warn(loss));
+    Ok((header, replica))
+}
+
+/// Says in which ways a store may lack answered writes.
+fn losses(salvage: &Salvage) -> Vec<String> {
+    let Salvage { replica, blocked, undecided, standing, members, is_majority, .. } = salvage;
+    let mut losses = Vec::new();
+    if let Standing::Removed(by) = standing {
+        losses.push(format!(
+            "epoch {} has removed {replica}, so all later writes are missing",
+            by.number
+        ));
+    }
     if !is_majority {
-        let names: Vec<_> = (members | replica.into()).iter().map(|id| id.to_string()).collect();
-        progress.warn(&format!(
+        let names: Vec<_> =
+            (*members | (*replica).into()).iter().map(|id| id.to_string()).collect();
+        losses.push(format!(
             "answered writes are missing if their commit has not reached {}; a majority of the directories, side \
              by side, has them all",
             names.join(" or ")
         ));
     }
     if blocked + undecided > 0 {
-        progress.warn(&format!(
+        losses.push(format!(
             "the backup leaves out writes in the log of {replica}: {undecided} undecided, and {blocked} \
              committed whose order depends on an undecided instance"
         ));
     }
-    Ok((header, replica))
+    losses
 }
 
 /// Returns a replica of the cluster to back up, and the others beside it. Any of them may be ahead.

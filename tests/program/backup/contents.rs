@@ -105,7 +105,7 @@ fn a_folder_gives_the_commits_whose_order_is_known_and_counts_the_rest() {
     let changes = StorageChanges { entries, ..StorageChanges::default() };
     ReplicaStorage::open(&cluster.data(), OWNER).unwrap().write(&changes).unwrap();
     cluster.asserted("data data").stdout(contains(" 0 keys"));
-    let backup = cluster.asserted("backup copy --data data").success();
+    let backup = cluster.asserted("backup copy --data data --accept-loss").success();
     backup.stdout(contains(", 1 key\n")).stderr(contains("1 undecided, and 2 committed"));
 }
 

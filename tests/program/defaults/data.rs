@@ -1,9 +1,11 @@
 //! No accident and no tool of ours loses data.
 
 use std::fs;
+use std::time::Duration;
 
 use predicates::prelude::*;
 use predicates::str::contains;
+use rustix::process::Signal;
 
 use crate::support::process_cluster::ProcessCluster;
 use epaxos_testkit::waiting::wait_for;
@@ -116,6 +118,25 @@ fn long_generated_load_leaves_the_keys_of_users_alone() {
     assert!(generated.len() > 4, "{after}");
 }
 
+#[test]
+#[ignore = "long"]
+fn long_grade_writes_to_no_cluster_that_is_late_or_silent() {
+    let cluster = ProcessCluster::start(3);
+    cluster.answer(0, &["put", "x", "mine"]);
+    let signal_all = |signal| (0..3).for_each(|id| cluster.signal(id, signal));
+    cluster.write_file("own.lesson", "# Own\n\n## One\n\n> put x 1\n> settle\n");
+    signal_all(Signal::STOP);
+    let silent = cluster.command("grade own.lesson --config config.json").assert();
+    silent.code(1).stderr(contains("R0 at ").and(contains("has not said whether it stores keys")));
+
+    let late = cluster.spawn("grade own.lesson --config config.json");
+    std::thread::sleep(Duration::from_millis(1500));
+    signal_all(Signal::CONT);
+    let (status, _, said) = late.end();
+    assert!(!status.success() && said.contains("could overwrite"), "{said}");
+    assert!(cluster.answer(0, &["get", "x"]).contains("mine"));
+}
+
 /// Returns the keys in the backup of a stopped cluster's folders, and its warnings.
 fn back_up(cluster: &ProcessCluster, data: &str) -> (String, String) {
     let backup = cluster.command(&format!("backup - --data {data}")).assert().success();
@@ -149,7 +170,15 @@ fn a_cold_backup_has_the_writes_that_a_folder_has_missed() {
     assert_eq!(keys, "2 keys");
     assert!(warnings.contains("left out: ") && !warnings.contains("missing if"), "{warnings}");
     fs::remove_dir_all(cluster.data().join("replica-2")).unwrap();
-    let (keys, warnings) = back_up(&cluster, "data");
+    for target in ["copy", "-"] {
+        let refused = cluster.command(&format!("backup {target} --data data")).assert();
+        refused
+            .code(1)
+            .stdout("")
+            .stderr(contains("add --accept-loss").and(contains("has not reached R0")));
+    }
+    assert!(!cluster.folder.path().join("copy").exists());
+    let (keys, warnings) = back_up(&cluster, "data --accept-loss");
     assert_eq!(keys, "1 key");
     assert!(warnings.contains("missing if their commit has not reached R0"), "{warnings}");
 }

@@ -174,7 +174,7 @@ fn a_backup_names_the_folder_of_a_replica_that_is_no_member() {
         let (beside, alone) =
             (folder.path().join(of(id)), folder.path().join(format!("alone-{id}")));
         std::fs::rename(&beside, &alone).unwrap();
-        program(&format!("backup copy-{id} --data alone-{id}"))
+        program(&format!("backup copy-{id} --data alone-{id} --accept-loss"))
             .code(status)
             .stderr(contains(message));
         std::fs::rename(alone, beside).unwrap();

@@ -5,13 +5,14 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use crate::client::survey::Survey;
+use crate::net::client::{CallError, in_time};
 use crate::net::service::diagnostics::{Diagnosis, diagnose};
 use crate::net::service::health::Health;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::terms::id::ReplicaId;
 
 /// What the replica at an address says about itself, or why it has not answered.
-pub(crate) type MemberStatus = (String, Result<Diagnosis, String>);
+pub(crate) type MemberStatus = (String, Result<Diagnosis, CallError>);
 
 /// Returns the status of each present member, R0 first. Each call gets the time `limit`.
 pub async fn ask_members(
@@ -21,10 +22,7 @@ pub async fn ask_members(
 ) -> Vec<MemberStatus> {
     let ask = |(index, address): (usize, String)| async move {
         let call = diagnose(&address, ReplicaId::from_index(index), credentials);
-        let answer = match tokio::time::timeout(limit, call).await {
-            Ok(answer) => answer.map_err(|error| error.to_string()),
-            Err(_) => Err(format!("no answer within {}", humantime::format_duration(limit))),
-        };
+        let answer = in_time(limit, call).await;
         (address, answer)
     };
     let ask_all = |addresses: Vec<String>| join_all(addresses.into_iter().enumerate().map(ask));

@@ -166,5 +166,9 @@ pub async fn status(config: Vec<String>) -> Vec<(String, Option<String>)> {
         Health::Ready => None,
         Health::Unready(why) | Health::Failed(why) => Some(why.to_string()),
     };
-    members.map(|(at, answer)| (at, answer.map_or_else(Some, |it| trouble(it.health)))).collect()
+    members
+        .map(|(at, answer)| {
+            (at, answer.map_or_else(|error| Some(error.to_string()), |it| trouble(it.health)))
+        })
+        .collect()
 }
