@@ -4,7 +4,8 @@
 #   docker compose exec epaxos-0 epaxos-operator propose put x 1
 #
 # Clients on this host reach the replicas at the ports 9001 to 9005 of localhost, as in the config.json of the
-# repository. ADDRESS=0.0.0.0 opens the ports to other hosts. This copies the certificates to the folder certs:
+# repository. For other hosts, set ADDRESS to an address of this one, such as 10.0.0.7; the certificates then name
+# it. With ADDRESS=0.0.0.0, set PUBLIC_HOST to what the clients dial. This copies the certificates to the folder certs:
 #
 #   docker cp "$(docker compose ps --all --quiet certs):/authority/." certs
 #
@@ -32,7 +33,7 @@ services:
       - |
         cd /authority
         if [ -e ca.pem ]; then renew=--renew; fi
-        epaxos-tui certs . --config /etc/epaxos/config.json $$renew
+        epaxos-tui certs . --config /etc/epaxos/config.json --host "${PUBLIC_HOST:-${ADDRESS:-localhost}}" $$renew
         for id in 0 1 2 3 4; do
           cp ca.pem operator.pem operator.key /replicas/$$id
           cp replica-$$id.pem /replicas/$$id/replica.pem

@@ -15,7 +15,7 @@ use epaxos_files::output::{Claim, IfExists, create_folder, write_secret};
 use epaxos_files::{FileKind, list_folder, read_bytes, read_text};
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::security::authority::{
-    CertificateAuthority, KeyAndCertificate, Validity, check_host,
+    CertificateAuthority, KeyAndCertificate, Validity, check_host, hosts_in,
 };
 use epaxos_server::security::identity::PeerIdentity;
 
@@ -41,6 +41,9 @@ pub(crate) fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
     let mut text = String::new();
     if *renew && is_for_all {
         add_other_clients(folder, &mut requests, &mut text)?;
+    }
+    if *renew && arguments.host.is_empty() {
+        requests.iter_mut().try_for_each(|request| keep_further_hosts(folder, request))?;
     }
     let authority = if creates_authority {
         create_folder(folder)?;
@@ -80,11 +83,13 @@ fn requests(arguments: &CertsArguments) -> anyhow::Result<Vec<CertificateRequest
     let config = read_config(config, arguments.first.replicas)?;
     arguments.id.map_or(Ok(()), |id| check_listed(&config, id.0))?;
     config.endpoints.iter().try_for_each(|endpoint| check_host(&endpoint.host))?;
+    arguments.host.iter().try_for_each(|host| check_host(host))?;
+    let shared = || SHARED_NAMES.map(str::to_owned).into_iter().chain(arguments.host.clone());
     let mut replicas =
         config.endpoints.into_iter().enumerate().map(|(index, endpoint)| CertificateRequest {
             stem: format!("replica-{index}"),
             identity: PeerIdentity::Replica(ReplicaId::from_index(index)),
-            hosts: [&*endpoint.host].into_iter().chain(SHARED_NAMES).map(str::to_owned).collect(),
+            hosts: [endpoint.host].into_iter().chain(shared()).collect(),
             claim: None,
         });
     if let Some(id) = arguments.id {
@@ -93,6 +98,23 @@ fn requests(arguments: &CertsArguments) -> anyhow::Result<Vec<CertificateRequest
     let (stem, identity) = ("operator".to_owned(), PeerIdentity::Operator);
     let operator = CertificateRequest { stem, identity, hosts: Vec::new(), claim: None };
     Ok(replicas.chain([client("client"), operator]).collect())
+}
+
+/// Adds the names that `--host` has put into the present certificate of a replica.
+fn keep_further_hosts(folder: &Path, request: &mut CertificateRequest) -> anyhow::Result<()> {
+    let file = path(folder, &request.stem, "pem");
+    if request.hosts.is_empty() || !file.exists() {
+        return Ok(());
+    }
+    // A file can be claimed only before it is read.
+    request.claim = Some(Claim::new(ROLE, &file)?);
+    // The first name is that of the configuration, which may have changed.
+    for host in hosts_in(&read_bytes(&file, FileKind::Certificate)?).into_iter().skip(1) {
+        if !request.hosts.contains(&host) {
+            request.hosts.push(host);
+        }
+    }
+    Ok(())
 }
 
 /// Adds the certificates in the folder that `--client` has issued. Adds a line to `text` about each one
@@ -195,7 +217,7 @@ fn now() -> SystemTime {
 }
 
 /// The further names of each replica, for clients that reach it through a forwarded port or a load balancer.
-const SHARED_NAMES: [&str; 2] = ["localhost", "epaxos-client"];
+const SHARED_NAMES: [&str; 4] = ["localhost", "127.0.0.1", "::1", "epaxos-client"];
 
 /// The name of the authority's files, without an extension.
 const AUTHORITY: &str = "ca";

@@ -11,6 +11,7 @@ const MAIN_OPTIONS: &[(&str, &[&str])] = &[
     ("propose", &["config", "at"]),
     ("members", &["config", "json", "tls-ca", "tls-cert", "tls-key"]),
     ("backup", &["config", "data", "timeout", "tls-ca", "tls-cert", "tls-key"]),
+    ("certs", &["config", "client", "id", "host", "renew", "days"]),
     ("check", &["initial", "json", "plot", "open"]),
     ("resume", &["list", "typed", "plain"]),
     ("film", &["output", "columns", "rows", "light", "replicas"]),

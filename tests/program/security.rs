@@ -29,6 +29,7 @@ use crate::recipes::{procedure, run_documented};
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
 use crate::support::wire::replica_client::ReplicaClient;
+use epaxos_server::security::authority::hosts_in;
 use epaxos_testkit::ports::Ports;
 use epaxos_testkit::waiting::wait_for;
 
@@ -222,6 +223,27 @@ fn a_renewal_includes_every_client_and_repeats_no_serial_number() {
         printed.contains("certs/bob.pem: not renewed, because bob.key is missing"),
         "{printed}"
     );
+}
+
+#[test]
+fn a_certificate_names_the_addresses_that_clients_dial_also_after_a_renewal() {
+    let cluster = SecureConfig::new();
+    let renew = |hosts: &[&str]| {
+        assert!(
+            cluster
+                .certs(&[&["--config", "config.json", "--renew"], hosts].concat())
+                .status
+                .success()
+        );
+        let hosts = hosts_in(&cluster.read("replica-1.pem"));
+        let shared = ["localhost", "127.0.0.1", "::1", "epaxos-client"];
+        assert_eq!(hosts[1..5], shared);
+        hosts[5..].to_vec()
+    };
+    let further = ["db.example.org", "10.0.0.7"];
+    assert_eq!(renew(&["--host", further[0], "--host", further[1]]), further);
+    assert_eq!(renew(&[]), further);
+    assert_eq!(renew(&["--host", "fd00::7"]), ["fd00::7"]);
 }
 
 #[test]

@@ -26,6 +26,9 @@ pub(crate) struct CertsArguments {
     /// Issue only the certificate of this replica of --config, with the existing CA
     #[arg(long, value_name = "ID", conflicts_with = "client")]
     pub id: Option<ReplicaId>,
+    /// Let clients also dial the replicas as HOST, a name or an IP address; --renew keeps such names
+    #[arg(long, value_name = "HOST", conflicts_with = "client")]
+    pub host: Vec<String>,
     /// Replace the certificates by new ones for the same keys, with the existing CA
     #[arg(long)]
     pub renew: bool,

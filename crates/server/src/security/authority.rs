@@ -1,5 +1,6 @@
 //! A certificate authority, which issues the certificates of one cluster.
 
+use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
 
 use rcgen::{
@@ -7,6 +8,8 @@ use rcgen::{
     KeyUsagePurpose, SanType,
 };
 use tokio_rustls::rustls::pki_types::DnsName;
+use x509_parser::extensions::GeneralName;
+use x509_parser::pem::parse_x509_pem;
 
 use crate::security::identity::PeerIdentity;
 
@@ -121,6 +124,26 @@ fn alternative_name(host: &str) -> Result<SanType, IssueError> {
 /// Checks that a certificate can name this host.
 pub fn check_host(host: &str) -> Result<(), IssueError> {
     alternative_name(host).map(drop)
+}
+
+/// Returns the host names and IP addresses in a certificate in PEM format, in their order. A damaged one has none.
+pub fn hosts_in(certificate: &[u8]) -> Vec<String> {
+    let host = |name: &GeneralName| match *name {
+        GeneralName::DNSName(name) => Some(name.to_owned()),
+        GeneralName::IPAddress(bytes) => {
+            let v4 = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+            let address = v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
+            Some(address.ok()?.to_string())
+        }
+        _ => None,
+    };
+    let hosts = || {
+        let (_, pem) = parse_x509_pem(certificate).ok()?;
+        let certificate = pem.parse_x509().ok()?;
+        let names = certificate.subject_alternative_name().ok()??;
+        Some(names.value.general_names.iter().filter_map(host).collect())
+    };
+    hosts().unwrap_or_default()
 }
 
 /// The maximum difference between the clocks of two hosts.
