@@ -3,6 +3,7 @@
 
 mod builder;
 mod matrix;
+mod measure;
 mod pairs;
 #[cfg(test)]
 mod tests;

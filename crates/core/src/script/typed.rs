@@ -25,6 +25,7 @@ use epaxos_observe::text::quoting::{UNCLOSED, Word};
 use epaxos_protocol::terms::command::shown;
 use epaxos_protocol::terms::id::ReplicaId;
 
+pub use crate::script::typed::doubts::doubled_marks;
 pub use crate::script::typed::signs::is_step_number;
 
 /// A command with a doubt about its line. Only lessons and challenges, which users have stored, may have one.
@@ -87,7 +88,7 @@ impl TypedLine {
         } else {
             doubts::of_line(&words, &command)
         };
-        Ok(Some(Self { command, warning }))
+        Ok(Some(Self { command, warning: doubled_marks(&words).or(warning) }))
     }
 }
 

@@ -36,6 +36,15 @@ impl Word<'_> {
         self.written.starts_with('#')
     }
 
+    /// Returns what the word would mean in SQL or CSV, if it has a doubled quotation mark. Here, that ends one
+    /// quotation and begins the next, so both marks are lost.
+    pub fn with_doubled_marks(&self) -> Option<Vec<u8>> {
+        let has_pair =
+            self.is_quoted && ["''", r#""""#].iter().any(|pair| self.written.contains(pair));
+        let meant = has_pair.then(|| read_word(self.written, 0, Doubled::IsText).bytes);
+        meant.filter(|meant| *meant != self.bytes)
+    }
+
     /// Returns the byte of the line after the word.
     pub fn end(&self) -> usize {
         self.start + self.written.len()
@@ -60,7 +69,7 @@ pub fn words(line: &str) -> impl Iterator<Item = Word<'_>> {
     let mut end = 0;
     std::iter::from_fn(move || {
         let start = end + line[end..].find(|character| !is_space(character))?;
-        let word = read_word(line, start);
+        let word = read_word(line, start, Doubled::IsLost);
         end = word.end();
         Some(word)
     })
@@ -75,7 +84,14 @@ fn is_space(character: char) -> bool {
     matches!(character, ' ' | '\t' | '\n')
 }
 
-fn read_word(line: &str, start: usize) -> Word<'_> {
+/// What becomes of a quotation mark that is written twice within its quotation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Doubled {
+    IsLost,
+    IsText,
+}
+
+fn read_word(line: &str, start: usize, doubled: Doubled) -> Word<'_> {
     let mut word = Word { start, ..Word::default() };
     let mut rest = &line[start..];
     while !rest.starts_with(is_space)
@@ -83,7 +99,7 @@ fn read_word(line: &str, start: usize) -> Word<'_> {
     {
         match character {
             '"' | '\'' if opens_quotation(&word, character, rest) => {
-                read_quotation(&mut word, character, &mut rest);
+                read_quotation(&mut word, character, doubled, &mut rest);
             }
             '\\' => match take(&mut rest) {
                 Some(escaped) => word.push(escaped),
@@ -111,11 +127,18 @@ fn opens_quotation(start: &Word, mark: char, rest: &str) -> bool {
     follows_name || start.is_quoted || is_exported_caret
 }
 
-fn read_quotation(word: &mut Word, mark: char, rest: &mut &str) {
+fn read_quotation(word: &mut Word, mark: char, doubled: Doubled, rest: &mut &str) {
     word.is_quoted = true;
     while let Some(character) = take(rest) {
         match character {
-            _ if character == mark => return,
+            _ if character == mark => {
+                // An exported script begins a new quotation at each caret.
+                let after_pair =
+                    rest.strip_prefix(mark).filter(|after| mark == '"' || !after.starts_with('^'));
+                let Some(after) = after_pair.filter(|_| doubled == Doubled::IsText) else { return };
+                word.push(mark);
+                *rest = after;
+            }
             '\\' if mark == '"' => read_escape(word, rest),
             _ => word.push(character),
         }
@@ -212,7 +235,9 @@ mod tests {
         /// Earlier releases have exported scripts with this library.
         #[test]
         fn the_words_of_exported_scripts_are_read_back(value in "[at0é ^$`!=#'\"\\\\]{0,8}") {
-            prop_assert_eq!(texts(&shlex::try_quote(&value).unwrap()), [value]);
+            let line = shlex::try_quote(&value).unwrap().into_owned();
+            prop_assert_eq!(words(&line).find_map(|word| word.with_doubled_marks()), None);
+            prop_assert_eq!(texts(&line), [value]);
         }
     }
 }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use super::builder::{Builder, time};
+use super::builder::Builder;
+use super::measure::{Measure, is_time, names_times};
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::text::time::time_word;
@@ -12,8 +13,9 @@ use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     // Within a line, # may begin a spreadsheet's error, such as #N/A.
     let lines = (1..).zip(text.lines().map(|line| line.split(" # ").next().unwrap_or_default()));
-    let is_content = |line: &str| !line.trim_start().starts_with('#') && !line.starts_with("sep=");
-    let lines: Vec<(usize, _)> = lines.filter(|(_, line)| is_content(line)).collect();
+    let (comments, lines): (Vec<(usize, _)>, Vec<_>) = lines
+        .filter(|(_, line)| !line.starts_with("sep="))
+        .partition(|(_, line)| line.trim_start().starts_with('#'));
     // A decimal comma is never more frequent than the separator beside it.
     let count =
         |sign: &u8| lines.iter().flat_map(|(_, it)| it.bytes()).filter(|it| it == sign).count();
@@ -22,12 +24,17 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     // A title, a note below the table, or the empty row of a triangle has only one cell.
     let (rows, single): (Vec<_>, Vec<_>) =
         rows.filter(|(_, cells)| !is_rule(cells)).partition(|(_, cells)| cells.len() > 1);
-    if let Some(pairs) = as_pairs(&rows) {
-        return pairs.iter().try_for_each(|(number, cells)| {
-            let time = cells.get(2).map_or("", String::as_str);
-            add_cell(builder, &name(&cells[0]), &name(&cells[1]), time)
-                .map_err(|reason| format!("line {number}: {reason}"))
-        });
+    let mut measure = Measure::default();
+    let titles = single.iter().map(|(number, cells)| (*number, cells[0].as_str()));
+    // The empty row of a triangle is only a site, which may have the name of a unit.
+    let is_site = |label: &str| {
+        rows.first().is_some_and(|(_, heading)| heading.iter().any(|cell| cell == label))
+    };
+    for (number, label) in comments.into_iter().chain(titles.filter(|(_, label)| !is_site(label))) {
+        measure.read(label).map_err(|reason| format!("line {number}: {reason}"))?;
+    }
+    if is_list(&rows) {
+        return add_list(builder, &rows, measure, separator.is_some());
     }
     let Some(((first, heading), rows)) = rows.split_first() else {
         return Err("expected pairs of sites, such as VA-CA=64ms, or a table of times".to_owned());
@@ -35,6 +42,9 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     let mut below = rows.iter().chain(single.iter().filter(|(number, _)| number > first));
     let has_corner =
         below.all(|(_, cells)| !name(&cells[0]).eq_ignore_ascii_case(&name(&heading[0])));
+    if has_corner {
+        measure.read(&heading[0]).map_err(|reason| format!("line {first}: {reason}"))?;
+    }
     let sites: Vec<_> = heading[usize::from(has_corner)..].iter().map(|cell| name(cell)).collect();
     let (sites, mut rows) = without_remarks(&sites, rows);
     for (index, site) in sites.iter().enumerate() {
@@ -45,7 +55,8 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     }
     restore_blanks(&sites, &mut rows, separator.is_some())?;
     rows.iter().try_for_each(|(number, cells)| {
-        add_row(builder, &sites, cells).map_err(|reason| format!("line {number}: {reason}"))
+        add_row(builder, &sites, cells, measure)
+            .map_err(|reason| format!("line {number}: {reason}"))
     })
 }
 
@@ -57,16 +68,70 @@ fn is_rule(cells: &[String]) -> bool {
     cells.iter().all(|cell| cell.chars().all(|sign| "-:=+".contains(sign)))
 }
 
-/// Returns the rows of a table with two sites and a time in each, without its heading.
-fn as_pairs(rows: &[Row]) -> Option<&[Row]> {
-    let is_pair = |(_, cells): &Row| match &cells[..] {
-        // A wrong or missing time gets its own error.
-        [_, to] | [_, to, _] => !is_empty(to) && milliseconds(to).is_err(),
-        _ => false,
+/// Returns the heading of a list, if it has one, and its other rows.
+fn split_heading(rows: &[Row]) -> (Option<&Row>, &[Row]) {
+    match rows.split_first() {
+        Some((first, rest)) if !first.1.iter().skip(2).any(|cell| is_time(cell)) => {
+            (Some(first), rest)
+        }
+        _ => (None, rows),
+    }
+}
+
+/// Whether each row has two sites and a time, and possibly remarks.
+fn is_list(rows: &[Row]) -> bool {
+    let (heading, pairs) = split_heading(rows);
+    // A table with a column for each site may have its remarks first.
+    let has_column =
+        |site: &str| heading.is_some_and(|(_, cells)| column_of(cells, site).is_some());
+    // A wrong or missing time gets its own error.
+    let is_pair = |(_, cells): &Row| {
+        !is_empty(&cells[1]) && !is_time(&cells[1]) && (cells.len() <= 3 || !has_column(&cells[0]))
     };
-    let has_heading = rows.first()?.1.get(2).is_none_or(|time| milliseconds(time).is_err());
-    let pairs = &rows[usize::from(has_heading)..];
-    (pairs.len() > 1 && pairs.iter().all(is_pair)).then_some(pairs)
+    pairs.len() > 1 && pairs.iter().all(is_pair)
+}
+
+fn add_list(
+    builder: &mut Builder,
+    rows: &[Row],
+    mut measure: Measure,
+    has_separator: bool,
+) -> Result<(), String> {
+    let (heading, pairs) = split_heading(rows);
+    let column = column_of_times(heading, pairs)?;
+    if let Some((number, cells)) = heading {
+        // Without a separator, one heading may have several words.
+        let label = cells.iter().skip(column).take(if has_separator { 1 } else { usize::MAX });
+        let label = label.map(String::as_str).collect::<Vec<_>>().join(" ");
+        measure.read(&label).map_err(|reason| format!("line {number}: {reason}"))?;
+    }
+    pairs.iter().try_for_each(|(number, cells)| {
+        let time = cells.get(column).map_or("", String::as_str);
+        add_cell(builder, &name(&cells[0]), &name(&cells[1]), time, measure)
+            .map_err(|reason| format!("line {number}: {reason}"))
+    })
+}
+
+/// Returns the column of a list in which most rows have a time. Of several, the heading must single out one.
+fn column_of_times(heading: Option<&Row>, pairs: &[Row]) -> Result<usize, String> {
+    let has_times = |column: &usize| {
+        let times =
+            pairs.iter().filter(|(_, cells)| cells.get(*column).is_some_and(|cell| is_time(cell)));
+        2 * times.count() > pairs.len()
+    };
+    let is_named = |column: &&usize| {
+        heading.and_then(|(_, cells)| cells.get(**column)).is_some_and(|cell| names_times(cell))
+    };
+    let columns: Vec<_> = (2..COLUMNS_MAX).filter(has_times).collect();
+    let named: Vec<_> = columns.iter().filter(is_named).collect();
+    match (&columns[..], &named[..]) {
+        ([], _) => Ok(2),
+        ([only], _) | (_, &[only]) => Ok(*only),
+        _ => Err(format!(
+            "line {}: several columns have numbers; head only that of the times with rtt",
+            pairs[0].0
+        )),
+    }
 }
 
 /// Which cells of a table are written.
@@ -140,12 +205,11 @@ fn column_of(sites: &[String], name: &str) -> Option<usize> {
 /// Removes the columns of remarks: those that have no row, and something other than times. If the others
 /// would be no cluster, such a column is rather that of a site with a wrong time.
 fn without_remarks(columns: &[String], rows: &[Row]) -> (Vec<String>, Vec<Row>) {
-    let is_time = |cell: &String| milliseconds(cell).is_ok();
     let is_remark = |index: usize| {
         let cells = rows.iter().filter_map(|(_, cells)| cells.get(index + 1));
         let mut cells = cells.filter(|cell| !is_empty(cell)).peekable();
         rows.iter().all(|(_, cells)| !name(&cells[0]).eq_ignore_ascii_case(&columns[index]))
-            && (cells.peek().is_none() || !cells.all(is_time))
+            && (cells.peek().is_none() || !cells.all(|cell| is_time(cell)))
     };
     let mut kept: Vec<_> =
         (0..columns.len()).take(COLUMNS_MAX).filter(|it| !is_remark(*it)).collect();
@@ -170,7 +234,12 @@ fn is_empty(cell: &str) -> bool {
     ["", "-", "–"].contains(&cell)
 }
 
-fn add_row(builder: &mut Builder, sites: &[String], cells: &[String]) -> Result<(), String> {
+fn add_row(
+    builder: &mut Builder,
+    sites: &[String],
+    cells: &[String],
+    measure: Measure,
+) -> Result<(), String> {
     let from = name(&cells[0]);
     let Some(from) = column_of(sites, &from).map(|column| &sites[column]) else {
         return Err(format!("\"{from}\" has no column; the columns are {}", sites.join(", ")));
@@ -180,14 +249,20 @@ fn add_row(builder: &mut Builder, sites: &[String], cells: &[String]) -> Result<
     }
     for (to, cell) in sites.iter().zip(&cells[1..]) {
         if to != from && !is_empty(cell) {
-            add_cell(builder, from, to, cell)?;
+            add_cell(builder, from, to, cell, measure)?;
         }
     }
     Ok(())
 }
 
-fn add_cell(builder: &mut Builder, from: &str, to: &str, cell: &str) -> Result<(), String> {
-    let time = milliseconds(cell).map_err(|why| format!("\"{cell}\" for {to}: {why}"))?;
+fn add_cell(
+    builder: &mut Builder,
+    from: &str,
+    to: &str,
+    cell: &str,
+    measure: Measure,
+) -> Result<(), String> {
+    let time = measure.round_trip(cell).map_err(|why| format!("\"{cell}\" for {to}: {why}"))?;
     let link = LinkId { from: builder.site(from)?, to: builder.site(to)? };
     let back = builder.topology.round_trips.of(link);
     // Both ends measure the same round trip, so the cells of a row are rather shifted.
@@ -223,17 +298,4 @@ fn cells(line: &str, separator: Option<u8>) -> Vec<String> {
 /// Returns the name of a site as one word.
 fn name(cell: &str) -> String {
     cell.split_whitespace().collect::<Vec<_>>().join("_")
-}
-
-/// Parses a time. Without a unit, it counts milliseconds.
-fn milliseconds(cell: &str) -> Result<Duration, String> {
-    let text: String = cell.split_whitespace().collect();
-    let number = text.trim_end_matches(char::is_alphabetic);
-    if number.strip_prefix("1,").is_some_and(|rest| rest.len() == 3) {
-        return Err(
-            "the comma may mark thousands or decimals; omit it, or write a point".to_owned()
-        );
-    }
-    let text = text.replace(',', ".");
-    text.parse::<f64>().map_or_else(|_| time(&text), |number| time(&format!("{number:.3}ms")))
 }

@@ -45,7 +45,11 @@ pub(super) fn joined_at(signs: &[char], line: &str) -> Vec<String> {
     for part in line.split_whitespace() {
         let is_unit = ["us", "µs", "ms", "s"].contains(&part);
         match words.last_mut() {
-            Some(last) if is_unit || last.ends_with(signs) || part.starts_with(signs) => {
+            Some(last)
+                if is_unit && last.ends_with(|sign: char| sign.is_ascii_digit())
+                    || last.ends_with(signs)
+                    || part.starts_with(signs) =>
+            {
                 last.push_str(part);
             }
             _ => words.push(part.to_owned()),

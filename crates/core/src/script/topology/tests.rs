@@ -56,6 +56,42 @@ fn blank_cells_and_other_forms_of_a_table_keep_each_time_in_its_place() {
 }
 
 #[test]
+fn headings_and_titles_give_the_unit_and_the_direction() {
+    for text in [
+        "from,to,rtt (s)\na,b,0.05\na,c,0.24\nb,c,0.25",
+        "from;to;Latency [sec]\na;b;0,05\na;c;0,24\nb;c;250 ms",
+        "from,to,RTT (µs)\na,b,50000\na,c,240000\nb,c,250000",
+        "from,to,rtt_us\na,b,50000\na,c,240000\nb,c,250000",
+        "from to rtt in ns\na b 5e7\na c 2.4e8\nb c 2.5e8",
+        "from,to,one-way ms\na,b,25\na,c,120\nb,c,125ms",
+        "rtt (s),a,b,c\na,0,0.05,0.24\nb,0.05,0,0.25",
+        "RTT (μs),a,b,c,note\na,0,50000,240000,near\nb,50000,0,250000",
+        "one-way ms,a,b,c\na,0,24,120\nb,26,0,125",
+        "(s),a,b,c\na,0,0.05,0.24\nb,0.05,0,0.25",
+        "One-way delay in seconds\n,a,b,c\na,0,0.025,0.12\nb,0.025,0,0.125",
+        "# ping, microseconds\n a b c\na 0 50000 240000\nb 50000 0 250000",
+        // None of these is a unit.
+        "site(s),a,b,c\na,0,50,240\nb,50,0,250",
+        "# ping for 60 s\n# it's far\n# latency within the US\n# rtt from central-us\n,a,b,c\na,0,50,240\nb,50,0,250",
+    ] {
+        assert_eq!(words(text), "a-b=50ms a-c=240ms b-c=250ms", "{text}");
+    }
+}
+
+#[test]
+fn a_list_may_have_further_columns() {
+    for text in [
+        "from,to,rtt,remark\na,b,50,near\na,c,240,\nb,c,250,via 2 hops",
+        "a,b,50,near\na,c,240,far\nb,c,250,far",
+        "from,to,link,rtt (s)\na,b,fibre,0.05\na,c,sea,0.24\nb,c,sea,0.25",
+        "from,to,samples,rtt\na,b,7,50\na,c,7,240\nb,c,9,250",
+        "a b 50 in 2 racks\na c 240\nb c 250 far",
+    ] {
+        assert_eq!(words(text), "a-b=50ms a-c=240ms b-c=250ms", "{text}");
+    }
+}
+
+#[test]
 fn an_error_names_its_line_and_cause() {
     for (text, error) in [
         ("a-1-b-1=1ms\na-1-c-1=1ms", "line 1: a-1-b-1 has several hyphens; put / between"),
@@ -69,6 +105,11 @@ fn an_error_names_its_line_and_cause() {
         (",a,b,c\na,0,240,9\nb,50,0,250", "line 3: b has 50ms to a, but a has 240ms to b"),
         ("from,to,rtt\na,b,50\na,c,n/a\nb,c,250", "line 3: \"n/a\" for c: "),
         ("from,to,rtt\na,b,\na,c,240\nb,c,250", "line 2: \"\" for b: "),
+        ("from,to,min,max\na,b,1,2\na,c,1,2\nb,c,1,2", "line 2: several columns have numbers"),
+        ("from,to,rtt,note\na,b,50,x\na,c,n/a,y\nb,c,250,z", "line 3: \"n/a\" for c: "),
+        ("# rtt in s\nrtt (ms),a,b,c\na,0,1,2", "line 2: \"rtt (ms)\" names a second unit"),
+        ("one-way rtt,a,b,c\na,0,1,2", "line 1: \"one-way rtt\" names round trips and one-way"),
+        ("rtt (us);a;b;c\na;0;50,000;2", "line 2: \"50,000\" for b: the comma may mark"),
         (",a,b,c\na,0,1,3", "the round-trip time b-c is missing"),
     ] {
         let found = parse(text).expect_err(text);

@@ -11,6 +11,14 @@ pub(super) fn of_line(words: &[Word], command: &ScriptCommand) -> Option<String>
     of_words(words, command).or_else(|| of_condition(command))
 }
 
+/// Finds quotation marks that are doubled as in SQL or CSV. Returns the doubt, with the right form of the word.
+pub fn doubled_marks(words: &[Word]) -> Option<String> {
+    words.iter().find_map(|word| {
+        let meant = shown::quoted(&word.with_doubled_marks()?);
+        Some(format!("the text {} loses its doubled quotation marks; write {meant}", word.written))
+    })
+}
+
 /// Finds a breakpoint or a rule that would never match.
 fn of_condition(command: &ScriptCommand) -> Option<String> {
     match command {
