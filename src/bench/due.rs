@@ -79,14 +79,13 @@ const PRECISE_WAIT: Duration = Duration::from_millis(3);
 impl RequestSchedule {
     /// Creates the schedule of a client with this pace, from `start` on.
     pub(super) fn new(start: Instant, pace: Pace, seed: u64) -> Self {
-        Self {
-            start,
-            pace,
-            next: Duration::ZERO,
-            rng: Rng::with_seed(seed),
-            pauses: VecDeque::new(),
-            alarm: None,
-        }
+        let mut rng = Rng::with_seed(seed);
+        let next = match pace {
+            // If each client began at once, they would exceed the rate together.
+            Pace::Rate(rate) => random_interval(mean_interval(rate), &mut rng),
+            Pace::InFlight { .. } => Duration::ZERO,
+        };
+        Self { start, pace, next, rng, pauses: VecDeque::new(), alarm: None }
     }
 
     /// Returns the time when the next operation was due, since the start, or `None` if it is not
@@ -138,6 +137,7 @@ impl RequestSchedule {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use epaxos_protocol::util::rng::random_number;
 
     /// Returns the times at which a client sends operations within `time`, if each answer takes
     /// `service`.
@@ -186,6 +186,18 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn many_slow_clients_keep_the_rate_from_the_start() {
+        let time = Duration::from_secs(2);
+        let start = Instant::now() - time;
+        let sent = |seed| {
+            let mut due = RequestSchedule::new(start, Pace::Rate(0.1), seed);
+            std::iter::from_fn(|| due.take(0).filter(|due| *due < time)).count()
+        };
+        let all: usize = (0..1000).map(|client| sent(random_number(0, [client]))).sum();
+        assert!((160..240).contains(&all), "{all} instead of about 200");
+    }
+
+    #[tokio::test]
     async fn overdue_operations_keep_their_scheduled_times() {
         let late = Duration::from_secs(10);
         let start = Instant::now() - late;
@@ -196,7 +208,7 @@ mod tests {
         };
         let late = times(0);
         assert!((9_700..10_300).contains(&late.len()), "{}", late.len());
-        assert!(late[0].is_zero() && late[2] < Duration::from_millis(20) && late.is_sorted());
+        assert!(!late[0].is_zero() && late[2] < Duration::from_millis(20) && late.is_sorted());
         // Of exponential intervals, 1 - 1/e are shorter than their mean.
         let is_short = |pair: &&[Duration]| pair[1] < pair[0] + Duration::from_millis(1);
         assert!((6_100..6_550).contains(&late.windows(2).filter(is_short).count()));

@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-use crate::bench::due::{Pace, RequestSchedule};
+use crate::bench::due::{Pace, RequestSchedule, mean_interval};
 use crate::bench::sample::Sample;
 use crate::bench::workload::{RandomOperations, Workload};
 use epaxos_protocol::terms::command::{Command, Operation, RequestId};
@@ -147,14 +147,19 @@ impl Load {
         }
         let mut sample = Sample::default();
         let mut received = progress.received.load(Ordering::Relaxed);
+        let patience = match self.pace {
+            // At a low rate, a long time may pass without a request.
+            Pace::Rate(rate) => ANSWER_TIMEOUT.max(mean_interval(rate / INTERVALS_MAX)),
+            Pace::InFlight { .. } => ANSWER_TIMEOUT,
+        };
         while !clients.is_empty() {
-            match tokio::time::timeout(ANSWER_TIMEOUT, clients.join_next()).await {
+            match tokio::time::timeout(patience, clients.join_next()).await {
                 Ok(client) => {
                     let client = client.into_iter().next().expect("the set is not empty");
                     sample.add(&client.expect("a client does not panic")?);
                 }
                 Err(_) if progress.received.load(Ordering::Relaxed) == received => {
-                    let timeout = humantime::format_duration(ANSWER_TIMEOUT);
+                    let timeout = humantime::format_duration(patience);
                     let sentence = format!("no answer arrived for {timeout}");
                     return Err(CallError::Unreachable(sentence));
                 }
@@ -452,3 +457,6 @@ const MAX_ANSWERS: usize = 64;
 
 /// If no answer arrives for this time, the measurement fails.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// One pause in a billion between two requests is longer than so many mean intervals.
+const INTERVALS_MAX: f64 = 20.0;

@@ -21,12 +21,39 @@ pub(crate) struct Setting {
     pub conflict_percent: f64,
 }
 
-#[derive(Clone, Copy, Debug, Serialize)]
+/// The other options on which the figures depend. Those of the replicas are `None` for a cluster that runs elsewhere.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Conditions {
+    #[serde(rename = "virtual")]
+    pub is_virtual: bool,
+    pub topology: Option<String>,
+    pub reply_on: Option<String>,
+    pub quorum: Option<String>,
+    pub single_acceptor: Option<bool>,
+    pub hold_after: Option<u64>,
+    pub commit_delay_ms: Option<f64>,
+    pub on_disk: Option<bool>,
+    pub clients: usize,
+    pub call: &'static str,
+    pub think_ms: f64,
+    pub reads_percent: f64,
+    pub zipf: f64,
+    pub keys: usize,
+    pub value_bytes: usize,
+    pub warm_up_ms: f64,
+    pub duration_ms: Option<f64>,
+    pub count: Option<u64>,
+    pub seed: u64,
+}
+
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct Row {
     #[serde(flatten)]
     pub setting: Setting,
     #[serde(flatten)]
     pub figures: Figures,
+    #[serde(flatten)]
+    pub conditions: Conditions,
 }
 
 /// The name of an option, and its value in a setting.
@@ -69,7 +96,7 @@ impl Grid {
         self.line(|(name, _)| (*name).to_owned(), &figures.map(str::to_owned))
     }
 
-    pub(crate) fn row(&self, Row { setting, figures }: &Row) -> String {
+    pub(crate) fn row(&self, Row { setting, figures, .. }: &Row) -> String {
         let millis = |figure: Option<f64>| time(figure.map(|millis| millis / 1000.0));
         let or_dash = |words: Option<String>| words.unwrap_or_else(|| time(None));
         let cells = [
@@ -101,9 +128,9 @@ pub(crate) fn describe(parameters: &[Parameter], setting: &Setting) -> String {
 /// Returns the rows as CSV, with a heading.
 pub(crate) fn csv(rows: &[Row]) -> Result<Vec<u8>> {
     let mut writer = csv::Writer::from_writer(Vec::new());
-    // The writer cannot flatten a struct, but takes the names of two in a tuple.
+    // The writer cannot flatten a struct, but takes the names of several in a tuple.
     for row in rows {
-        writer.serialize((row.setting, row.figures))?;
+        writer.serialize((row.setting, row.figures, &row.conditions))?;
     }
     Ok(writer.into_inner()?)
 }

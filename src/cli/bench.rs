@@ -67,10 +67,10 @@ fn report_one(
         writeln!(streams::stderr(), "epaxos-tui: interrupted before the first result").ok();
         return Ok(());
     };
-    let rows = [Row { setting: case.setting(), figures: report.figures() }];
+    let rows = [case.row(arguments, report.figures())];
     if case.options.topology.is_none() {
         let draw = || plot::load(&report.cluster, &first.sample);
-        return output.write(&report.table(), &report.to_json(), &rows, draw);
+        return output.write(&report.table(), report.to_json(), &rows, draw);
     }
     let load = &case.plan.load;
     let (clients, how) = if arguments.virtual_time {
@@ -111,14 +111,15 @@ fn report_rows(
                 break;
             }
         };
-        rows.push(Row { setting, figures });
-        printed = printed.and_then(|()| show(grid.row(&Row { setting, figures })));
+        let row = case.row(arguments, figures);
+        printed = printed.and_then(|()| show(grid.row(&row)));
+        rows.push(row);
     }
     if !rows.is_empty() {
         let held = rows.iter().filter_map(|row| row.figures.held_percent).fold(0.0, f64::max);
         let note = if held > 0.0 { HELD } else { "" };
-        let json = json!({ "rows": rows, "interrupted": interrupt.interrupted().is_some() });
-        output.write(note, &json, &rows, || plot::settings(&title, &grid, &rows))?;
+        let json = json!({ "interrupted": interrupt.interrupted().is_some() });
+        output.write(note, json, &rows, || plot::settings(&title, &grid, &rows))?;
     }
     failure.and(printed.map_err(Into::into))
 }
@@ -176,16 +177,17 @@ impl BenchOutput {
         if differs {
             conflicts.push_str(" (published: with --single-acceptor)");
         }
-        self.write(&table, &json, rows, || plot::sites(&report, &conflicts))
+        self.write(&table, json, rows, || plot::sites(&report, &conflicts))
     }
 
     fn write(
         self,
         table: &str,
-        json: &Value,
+        mut json: Value,
         rows: &[Row],
         draw: impl FnOnce() -> anyhow::Result<String>,
     ) -> anyhow::Result<()> {
+        json["rows"] = serde_json::to_value(rows)?;
         // A closed pipe must not cost the files.
         let printed = if self.json { print(&format!("{json}\n")) } else { print(table) };
         if let Some(file) = self.csv {

@@ -172,6 +172,6 @@ Examples:
   epaxos-tui bench --topology sosp-5 --virtual --conflict 2 --plot sites.svg
   epaxos-tui bench --config config.json --json
 
-With lists, delay measures each combination, and prints a row for delay.
+With lists, it measures each combination, and prints a row for it.
 Ctrl-C prints the results so far.
 Exit status: 0 for success, 1 for a failure, 2 for a wrong command line, 130 after Ctrl-C.";

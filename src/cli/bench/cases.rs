@@ -5,11 +5,13 @@ use std::time::Duration;
 use crate::bench::BenchmarkPlan;
 use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
-use crate::bench::settings::Setting;
+use crate::bench::report::Figures;
+use crate::bench::settings::{Conditions, Row, Setting};
 use crate::bench::workload::Workload;
 use crate::cli::arguments::bench::{BenchArguments, CallKindArgument, Switch};
 use crate::cli::cluster_options::{cluster_options, read_config};
 use crate::cli::error::UsageError;
+use epaxos_core::script::topology;
 use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_server::ClusterOptions;
 use epaxos_server::net::formats::limits::VALUE_MAX;
@@ -45,7 +47,7 @@ impl Case {
         };
         Setting {
             replicas: self.running.as_ref().map_or(self.options.replicas, Vec::len),
-            delay_ms: self.options.delay.map(|delay| delay.as_secs_f64() * 1000.0),
+            delay_ms: self.options.delay.map(millis),
             thrifty: is_own.then_some(self.options.thrifty),
             batching: is_own.then_some(self.options.batch),
             in_flight,
@@ -53,6 +55,42 @@ impl Case {
             conflict_percent: self.plan.load.workload.conflict,
         }
     }
+
+    /// Returns the figures of a measurement with all that has determined them.
+    pub(super) fn row(&self, arguments: &BenchArguments, figures: Figures) -> Row {
+        let load = &self.plan.load;
+        let own = self.running.is_none().then_some(&self.options);
+        let (duration, count) = match load.limit {
+            Limit::Time(time) => (Some(time), None),
+            Limit::Count(count) => (None, Some(count)),
+        };
+        let conditions = Conditions {
+            is_virtual: arguments.virtual_time,
+            topology: self.options.topology.as_deref().map(topology::to_words),
+            reply_on: own.map(|_| arguments.behaviour.reply_on.name().to_string()),
+            quorum: own.map(|options| options.quorum_order.to_string()),
+            single_acceptor: own.map(|options| options.single_acceptor),
+            hold_after: own.and_then(|options| Some(options.hold_after?.get())),
+            commit_delay_ms: self.options.commit_delay.map(millis),
+            on_disk: own.map(|options| options.data.is_some()),
+            clients: load.clients,
+            call: if load.call == CallMode::Unary { "unary" } else { "stream" },
+            think_ms: millis(arguments.think),
+            reads_percent: load.workload.reads,
+            zipf: load.workload.zipf,
+            keys: load.workload.keys,
+            value_bytes: load.workload.value_size,
+            warm_up_ms: millis(load.warm_up),
+            duration_ms: duration.map(millis),
+            count,
+            seed: load.workload.seed,
+        };
+        Row { setting: self.setting(), figures, conditions }
+    }
+}
+
+fn millis(time: Duration) -> f64 {
+    time.as_secs_f64() * 1000.0
 }
 
 /// Returns all measurements. An impossible one is refused before the first has begun.

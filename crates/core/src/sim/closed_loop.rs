@@ -90,8 +90,14 @@ impl ClosedLoop {
         clients: usize,
         interval: Duration,
     ) -> Self {
-        let arrivals = Some(Rng::with_seed(config.options.seed));
-        Self { arrivals, ..Self::new(config, conditions, clients, interval) }
+        let mut rng = Rng::with_seed(config.options.seed);
+        let mut cluster = Self::new(config, conditions, 0, interval);
+        for client in 0..clients {
+            // If each client began at once, they would exceed the rate together.
+            let start = Time::default() + random_interval(interval, &mut rng);
+            cluster.schedule(start, Arrival::Request { client });
+        }
+        Self { arrivals: Some(rng), ..cluster }
     }
 
     /// Kills the process of a replica, with its clients. The others notice when they dial again.
