@@ -86,10 +86,20 @@ fn succeeds(child: &mut Child) -> bool {
 /// Returns the escape sequence that makes the user's terminal copy text to the clipboard, or `None` if the text is too
 /// long for a terminal.
 pub(crate) fn copy_request(text: &str) -> Option<String> {
-    // Over SSH, only the name of the terminal tells. tmux may use the same name.
     let is_named_screen = env::var("TERM").is_ok_and(|name| name.starts_with("screen"));
-    let is_in_screen = is_set("STY") || is_named_screen && !is_set("TMUX");
-    osc52(text).map(|sequence| if is_in_screen { through_screen(&sequence) } else { sequence })
+    Some(for_terminal(osc52(text)?, is_set, is_named_screen))
+}
+
+/// Returns a sequence in the form that reaches the terminal. `has` tells whether an environment variable is set.
+fn for_terminal(sequence: String, has: impl Fn(&str) -> bool, is_named_screen: bool) -> String {
+    if has("STY") {
+        through_screen(&sequence)
+    } else if is_named_screen && !has("TMUX") {
+        // Over SSH, GNU screen and tmux have the same name. tmux reads a wrapped sequence in part, so its form is last.
+        through_screen(&sequence) + &sequence
+    } else {
+        sequence
+    }
 }
 
 /// Wraps a sequence so that GNU screen passes it to the terminal. It would swallow a short one, and print most of a long
@@ -144,6 +154,18 @@ mod tests {
         let parts: Vec<_> = parts.map(|part| part.strip_prefix("\x1bP").unwrap()).collect();
         assert!(parts.iter().all(|part| part.len() < 256));
         assert_eq!(parts.concat(), format!("\x1b]52;c;{}\x07", "eHh4".repeat(400)));
+    }
+
+    #[test]
+    fn a_multiplexer_behind_ssh_gets_both_forms() {
+        let plain = osc52("put x 1").unwrap();
+        let wrapped = through_screen(&plain);
+        let sent = |set: &[&str], is_named| {
+            for_terminal(plain.clone(), |name| set.contains(&name), is_named)
+        };
+        assert_eq!(sent(&[], true), format!("{wrapped}{plain}"));
+        assert_eq!(sent(&["STY"], true), wrapped);
+        assert_eq!([sent(&["TMUX"], true), sent(&[], false)], [&*plain; 2]);
     }
 
     #[test]

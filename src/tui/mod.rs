@@ -442,6 +442,8 @@ impl TerminalMonitor<'_> {
     fn show_result(&mut self, result: WorkerResult) -> io::Result<()> {
         if let Some(sequence) = &result.escape_sequence {
             self.screen.send(sequence)?;
+            // A terminal that does not know the sequence may have printed it.
+            self.screen.invalidate();
         }
         if let Some(finished) = result.result {
             self.app.call(|monitor| monitor.finish_task(&result.ticket, finished));
