@@ -123,7 +123,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Restore(arguments)) => backup::restore(&arguments),
         Some(CliCommand::Order { file, json }) => order::run(&file, json),
         Some(CliCommand::Replay { recording, check, live, screen }) => {
-            let file = resume::file_or_kept_run(&recording, &screen)?;
+            let file = resume::file_or_kept_run(&recording);
             match () {
                 () if check => replay::check(&file),
                 () if live => replay::rerun(&file),
@@ -133,7 +133,8 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Learn(arguments)) => learn::run(&arguments),
         Some(CliCommand::Grade(arguments)) => grade::run(&arguments),
         Some(CliCommand::Check(arguments)) => check::run(&arguments),
-        Some(CliCommand::Resume { list: true, screen, .. }) => resume::list(&screen),
+        Some(CliCommand::Resume { list: true, .. }) => resume::list(),
+        Some(CliCommand::Resume { names: true, .. }) => resume::print_names(),
         Some(CliCommand::Resume { run: Some(run), screen, .. }) => resume::open(&run, &screen),
         Some(CliCommand::Resume { typed, screen, .. }) => resume::open_last(typed, &screen),
         Some(CliCommand::Film(arguments)) => film::run(&arguments),

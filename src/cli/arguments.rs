@@ -160,6 +160,9 @@ pub(crate) enum CliCommand {
         /// List the saved runs
         #[arg(long, conflicts_with_all = ["run", "typed"])]
         list: bool,
+        /// Print only the names, for the completion scripts
+        #[arg(long, hide = true, conflicts_with_all = ["run", "typed", "list"])]
+        names: bool,
         /// Skip the runs whose commands came from a pipe or a file
         #[arg(long, conflicts_with = "run")]
         typed: bool,
@@ -465,7 +468,7 @@ pub(crate) struct ClusterArguments {
     /// Read the addresses of the replicas from FILE [default: free ports that serve only this process]
     #[arg(long, value_name = "FILE", help_heading = "Network")]
     pub config: Option<PathBuf>,
-    /// Listen beyond the loopback interface, on a network that you trust
+    /// Serve other users and hosts at the addresses of --config, if you trust them
     #[arg(long, help_heading = "Network")]
     pub insecure: bool,
     /// The output files of the run.

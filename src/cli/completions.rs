@@ -63,11 +63,18 @@ _epaxos_tui_values() {
         [[ "$cur" == -* || "$candidate" != -* ]] && kept+=("$candidate")
     done
     COMPREPLY=("${kept[@]}")
+    if [[ "$prev" == resume && "$cur" != -* ]]; then
+        compopt -o filenames 2>/dev/null
+        while IFS= read -r candidate; do
+            [[ "$candidate" == "$cur"* ]] && COMPREPLY+=("$candidate")
+        done < <("$name" resume --names 2>/dev/null; compgen -f -- "$cur")
+    fi
+    return 0
 }
 "#;
 
-/// Corrects the Zsh script: completes FILE in `--export=FORMAT=FILE`, and offers files where a
-/// lesson is expected.
+/// Corrects the Zsh script: completes FILE in `--export=FORMAT=FILE` and the names of runs, and offers files
+/// where a lesson is expected.
 fn zsh(script: &str) -> String {
     let exports = EXPORTS.join(" ");
     let export =
@@ -75,6 +82,8 @@ fn zsh(script: &str) -> String {
     // With two colons, Zsh takes every word after the first lesson for a lesson, even an option.
     let script =
         script.replace("'*::lesson ", "'*:lesson ").replace("'*::scenario ", "'*:scenario ");
+    let runs = r#"{compadd -- ${(f)"$(epaxos-tui resume --names 2>/dev/null)"}; _files}"#;
+    let script = script.replace("the last run\\]:_files", &format!("the last run\\]:{runs}"));
     let lists: [Vec<_>; 2] = [lessons_and_challenges().collect(), scenarios().collect()];
     lists.iter().fold(script.replace(&format!("({exports})"), &export), |script, names| {
         let names = names.join(" ");
@@ -111,6 +120,7 @@ fn fish(script: &str, command: &Command) -> String {
 }
 
 const FISH: &str = r"
+complete -c epaxos-tui -n '__fish_epaxos_tui_using_subcommand resume' -a '(epaxos-tui resume --names 2>/dev/null)'
 function __fish_epaxos_tui_exports
     set -l typed (string replace -r -- '^--export=' '' (commandline -ct))
     if string match -q -- '*=*' $typed

@@ -15,9 +15,11 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_files::output::{keep_as_private_as, keep_private};
 use epaxos_files::{FileKind, read_bytes};
 use epaxos_grade::external_cluster::ExternalCluster;
 use epaxos_grade::saved_failure::SavedFailure;
+use epaxos_observe::events::replay_step::ReplayInput;
 use epaxos_observe::text::count::counted;
 
 /// Reads a recording and replays it. The argument, a file or standard input may be a token or a link.
@@ -136,8 +138,24 @@ pub(crate) fn open(file: &Path, typed: &Path, screen: &ScreenArguments) -> anyho
     }
     let mut run = replay(file, &bytes)?;
     replay_to_end(&mut run.recorded.run_tree).with_context(|| name(file))?;
+    // All files of the state folder are private, whatever they contain.
+    if file == typed {
+        keep_as_private_as(file);
+    }
+    keep_stored_values_private(&run.recorded.run_tree);
     let config = run.recorded.run_tree.config().clone();
-    monitor::look_at(screen, config, |monitor| monitor.with_opened_run(&name(typed), run))
+    let place = typed.to_str().filter(|_| SavedRun::is_one(&bytes));
+    monitor::look_at(screen, config, |monitor| {
+        monitor.with_opened_run(&name(typed), run).with_place(place)
+    })
+}
+
+/// Makes all outputs private if a run shows the state of a stored or attached cluster.
+pub(super) fn keep_stored_values_private(run_tree: &RunTree) {
+    let mut steps = run_tree.steps(BranchId::MAIN, 0);
+    if steps.any(|step| matches!(step.input, ReplayInput::Load(_) | ReplayInput::Show(_))) {
+        keep_private();
+    }
 }
 
 /// Replays a run with a progress bar. The tree keeps the result, so that the monitor opens at once.

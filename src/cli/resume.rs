@@ -23,6 +23,11 @@ fn folder(screen: &ScreenArguments) -> anyhow::Result<Option<StateFolder>> {
     Ok(Preferences::of(screen)?.state_folder())
 }
 
+/// Returns the state folder for a command that only reads it. Such a command needs no settings.
+fn usual_folder() -> Option<StateFolder> {
+    Preferences::default().state_folder()
+}
+
 /// Returns the saved runs with the words that open them: names first, and then numbers, from the last run on.
 fn all_runs(folder: &StateFolder) -> impl Iterator<Item = (String, PathBuf)> {
     let numbered = (1_usize..).map(|number| number.to_string()).zip(folder.runs());
@@ -35,8 +40,8 @@ fn read(file: &Path) -> anyhow::Result<(RunTree, Bookmarks)> {
 }
 
 /// Prints a line for each saved run.
-pub(crate) fn list(screen: &ScreenArguments) -> anyhow::Result<()> {
-    let folder = folder(screen)?.context(NO_RUN)?;
+pub(crate) fn list() -> anyhow::Result<()> {
+    let folder = usual_folder().context(NO_RUN)?;
     let runs: Vec<_> = all_runs(&folder).map(|(word, file)| (shown::name(&word), file)).collect();
     let width =
         runs.iter().map(|(word, _)| text::width(word)).max().context(NO_RUN)?.max(RUN.len());
@@ -57,6 +62,12 @@ pub(crate) fn list(screen: &ScreenArguments) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Prints the name of each run that has one, for the completion scripts.
+pub(crate) fn print_names() -> anyhow::Result<()> {
+    let names = usual_folder().into_iter().flat_map(|folder| folder.kept_runs().into_keys());
+    Ok(print(&names.map(|name| name + "\n").collect::<String>())?)
+}
+
 /// Opens a run by its name, its number or its file.
 pub(crate) fn open(run: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
     let saved = folder(screen)?
@@ -72,13 +83,13 @@ pub(crate) fn open(run: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
 }
 
 /// Returns the file that an argument of `replay` means: itself, or else the run that is kept under this name.
-pub(crate) fn file_or_kept_run(word: &Path, screen: &ScreenArguments) -> anyhow::Result<PathBuf> {
+pub(crate) fn file_or_kept_run(word: &Path) -> PathBuf {
     // A folder may well have the name of a lecture.
     if word == Path::new("-") || word.exists() && !word.is_dir() {
-        return Ok(word.to_owned());
+        return word.to_owned();
     }
-    let kept = folder(screen)?.and_then(|folder| folder.kept_runs().remove(word.to_str()?));
-    Ok(kept.unwrap_or_else(|| word.to_owned()))
+    let kept = usual_folder().and_then(|folder| folder.kept_runs().remove(word.to_str()?));
+    kept.unwrap_or_else(|| word.to_owned())
 }
 
 /// Opens the run that the last monitor has saved, or with `only_typed` the last one that a person has typed.
@@ -96,6 +107,7 @@ pub(crate) fn open_last(only_typed: bool, screen: &ScreenArguments) -> anyhow::R
     let (mut run_tree, bookmarks) = read(file)?;
     replay::replay_to_end(&mut run_tree)
         .with_context(|| format!("cannot resume {}", file.display()))?;
+    replay::keep_stored_values_private(&run_tree);
     monitor::look_at(screen, run_tree.config().clone(), |monitor| {
         let mut monitor = monitor.with_recording(run_tree).with_bookmarks(bookmarks);
         let name = if file == last { "last run" } else { "last typed run" };

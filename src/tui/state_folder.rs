@@ -21,6 +21,7 @@ use epaxos_files::FileKind;
 use epaxos_files::atomic;
 use epaxos_files::atomic::{IfExists, Readers};
 use epaxos_observe::text::count::size;
+use epaxos_protocol::terms::command::text;
 use epaxos_screens::Monitor;
 use epaxos_screens::Prompt;
 use epaxos_screens::Wins;
@@ -191,7 +192,8 @@ impl StateFolder {
         let folder = self.path.join(KEPT);
         let file = format!("{name}.json");
         if !replace && folder.join(&file).exists() {
-            anyhow::bail!("a run named {name} already exists; use save! {name} to replace it");
+            let word = text(name.as_bytes());
+            anyhow::bail!("a run named {name} already exists; use save! {word} to replace it");
         }
         write(&folder, &file, content.as_bytes())
     }

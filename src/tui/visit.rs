@@ -1,6 +1,7 @@
 //! The start and the end of a monitor, with or without a screen: what it recalls, and what it saves.
 
 use std::env;
+use std::fmt::Write;
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
@@ -9,6 +10,7 @@ use crate::tui::{MonitorOptions, environment};
 use epaxos_files::output::write_numbered;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::text::count::counted;
+use epaxos_protocol::terms::command::text;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::Prompt;
@@ -46,6 +48,8 @@ impl Visit {
             ..MonitorSettings::new(theme.unwrap_or_default(), options.keys.clone())
         };
         settings.rerun = options.rerun.unwrap_or(settings.rerun);
+        settings.kept_runs =
+            folder.iter().flat_map(|folder| folder.kept_runs().into_keys()).collect();
         let mut monitor = Monitor::new(options.kind, config, settings);
         if let Some((title, lines)) = options.window.take() {
             monitor.show_window(title, lines);
@@ -102,7 +106,14 @@ impl Visit {
         let Some(folder) = self.folder else { return Ok(None) };
         let is_saved = folder.save(self.source, monitor, prompt, &self.start, chosen)?;
         let part = saved_part(monitor).map(|part| format!(" {part}")).unwrap_or_default();
-        let sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
+        let mut sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
+        if let Some(place) = &monitor.context().timeline.place {
+            let place = text(place.as_bytes());
+            write!(
+                sentence,
+                " {place} has no later changes; to add them, type save! {place} there."
+            )?;
+        }
         Ok(is_saved.then_some(sentence))
     }
 
@@ -137,7 +148,7 @@ mod tests {
     use epaxos_protocol::terms::time::Time;
 
     #[test]
-    fn the_end_names_the_saved_part_of_a_run_with_skipped_events() {
+    fn the_end_names_the_saved_part_of_a_run_with_skipped_events_and_the_name_that_lacks_it() {
         let folder = tempfile::tempdir().unwrap();
         let state = Some(StateFolder { path: folder.path().to_owned(), saved_runs: 1 });
         let mut options = MonitorOptions { state, ..MonitorOptions::default() };
@@ -152,6 +163,11 @@ mod tests {
         tree.record_event(BranchId::MAIN, &ClusterEvent::Throttled { replica, skipped: 9 });
         let part = "saved only for its first 1 step, because the monitor skipped the events";
         assert!(visit.save_replaced_run(&monitor).unwrap().contains(part));
-        assert!(visit.end(&mut monitor, &Prompt::default(), None).unwrap().unwrap().contains(part));
+        let mut monitor = monitor.with_place(Some("week 3"));
+        let last = visit.end(&mut monitor, &Prompt::default(), None).unwrap().unwrap();
+        assert!(
+            last.contains(part) && last.ends_with(r#"to add them, type save! "week 3" there."#),
+            "{last}"
+        );
     }
 }

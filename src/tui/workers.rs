@@ -14,6 +14,7 @@ use crate::tui::clipboard::{copy_request, copy_with_tool};
 use crate::tui::state_folder::StateFolder;
 use epaxos_files::output::{Claim, IfExists, WriteError, write_numbered};
 use epaxos_observe::text::count::counted;
+use epaxos_protocol::terms::command;
 use epaxos_screens::Task;
 use epaxos_screens::TaskResult;
 use epaxos_screens::Ticket;
@@ -161,8 +162,10 @@ pub(crate) fn write_export(
 ) -> Result<String, String> {
     let ExportedFile { target, text, about, .. } = export;
     if let Some(name) = target.run_name() {
-        let folder =
-            folder.ok_or(format!("this monitor has no state folder; use save {name}.json"))?;
+        let folder = folder.ok_or_else(|| {
+            let file = command::text(format!("{name}.json").as_bytes());
+            format!("this monitor has no state folder; use save {file}")
+        })?;
         folder.keep_run(name, text, target.replace).map_err(|error| format!("{error:#}"))?;
         // The name has no sign that a shell would read within quotation marks.
         let word = if name.contains(' ') { format!("\"{name}\"") } else { name.to_owned() };
@@ -209,7 +212,8 @@ fn write(file: &str, replace: bool, text: &str, replacing: &str) -> Result<Strin
     match written {
         Ok(()) => Ok(file.to_owned()),
         Err(WriteError::Exists(_)) => {
-            Err(format!("the file {file} already exists; use {replacing} {file} to replace it"))
+            let word = command::text(file.as_bytes());
+            Err(format!("the file {file} already exists; use {replacing} {word} to replace it"))
         }
         Err(error) => Err(error.to_string()),
     }

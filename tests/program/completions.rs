@@ -8,14 +8,14 @@ use std::time::Duration;
 use portable_pty::CommandBuilder;
 use tempfile::TempDir;
 
-use crate::support::processes::program_path;
+use crate::support::processes::{program_path, search_path};
 use crate::support::terminal::Terminal;
 
 /// The name of a file in the shell's working directory.
 const FILE: &str = "zz-some-file";
 
 /// Command lines, and words that the shell must offer after each.
-const OFFERED: [(&str, &[&str]); 19] = [
+const OFFERED: [(&str, &[&str]); 20] = [
     ("--replicas ", &["3", "5", "7", "9"]),
     ("run x --replicas ", &["3", "5", "7", "9"]),
     ("sim --replicas ", &["3", "5", "7", "9"]),
@@ -32,6 +32,7 @@ const OFFERED: [(&str, &[&str]); 19] = [
     ("learn ", &["fast-path", "two-ballots"]),
     ("grade conflict ", &["fast-path", "two-ballots"]),
     ("learn --check ", &["fast-path", "two-ballots"]),
+    ("resume ", &["kept-talk", FILE]),
     ("completions ", &["bash", "elvish", "fish", "powershell", "zsh"]),
     ("propose --at 1 ", &["put", "get", "del", "cas", "txn", "list", "watch"]),
     ("", &["run", "learn", "sim", "bench", "status"]),
@@ -54,6 +55,9 @@ fn folder(shell: &str) -> TempDir {
     fs::write(folder.path().join(FILE), "").expect("a file");
     let script =
         Command::new(program_path()).args(["completions", shell]).output().expect("a script");
+    let kept = folder.path().join(".state/epaxos-tui/kept");
+    fs::create_dir_all(&kept).expect("a folder");
+    fs::write(kept.join("kept-talk.json"), "").expect("a file");
     // The script is a hidden file, so that the shell does not offer it.
     fs::write(folder.path().join(".script"), script.stdout).expect("a file");
     folder
@@ -66,9 +70,12 @@ fn check_shell(shell: &str, arguments: &[&str], setup: &str) {
     command.args(arguments);
     command.cwd(folder.path());
     command.env("HOME", folder.path());
+    command.env("PATH", search_path());
     let mut terminal = Terminal::start(command, 200, 60);
     terminal.timeout = Duration::from_secs(20);
-    terminal.keys(&format!("{setup}; . ./.script; PS1='ready> '; clear\r"));
+    terminal.keys(&format!(
+        "{setup}; export XDG_STATE_HOME=$PWD/.state; . ./.script; PS1='ready> '; clear\r"
+    ));
     terminal.wait_for_text("the prompt", |shown| shown.trim() == "ready>");
     terminal.check_all();
 }
@@ -103,7 +110,8 @@ impl Terminal {
     fn check_all(&mut self) {
         for (line, offered) in OFFERED {
             let shown = self.check(line, offered);
-            let can_be_file = ["learn ", "learn --check ", "grade conflict "].contains(&line);
+            let can_be_file =
+                ["learn ", "learn --check ", "grade conflict ", "resume "].contains(&line);
             assert!(can_be_file || !shown.contains(FILE), "after '{line}', a file:\n{shown}");
         }
         for line in FILES {
@@ -135,6 +143,8 @@ fn fish_offers_valid_words() {
         let output = Command::new("fish")
             .args(["--no-config", "-c", &line])
             .current_dir(folder.path())
+            .env("XDG_STATE_HOME", folder.path().join(".state"))
+            .env("PATH", search_path())
             .output()
             .expect("fish runs");
         assert!(output.stderr.is_empty(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -147,7 +157,8 @@ fn fish_offers_valid_words() {
         for word in expected {
             assert!(words.iter().any(|own| own == word), "after '{line}': {words:?}");
         }
-        let can_be_file = ["learn ", "learn --check ", "grade conflict "].contains(&line);
+        let can_be_file =
+            ["learn ", "learn --check ", "grade conflict ", "resume "].contains(&line);
         assert!(can_be_file || !words.iter().any(|own| own.contains(FILE)), "{line}: {words:?}");
     }
     for line in FILES {

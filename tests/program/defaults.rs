@@ -4,6 +4,7 @@ mod access;
 mod data;
 mod outside;
 mod results;
+mod typed;
 
 use std::process::Command;
 
@@ -15,6 +16,11 @@ impl ProcessCluster {
     fn spawn(&self, line: &str) -> Process {
         let mut command = Command::new(program_path());
         Process::spawn(command.current_dir(self.folder.path()).args(line.split(' ')))
+    }
+
+    fn piped(&self, line: &str, input: &str) -> assert_cmd::assert::Assert {
+        let mut command = self.command(line);
+        command.env("XDG_STATE_HOME", self.folder.path()).write_stdin(input).assert()
     }
 
     fn write_file(&self, name: &str, text: &str) {

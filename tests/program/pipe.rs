@@ -270,7 +270,7 @@ fn resume_says_if_no_run_was_typed() {
 fn a_named_run_outlasts_all_others_and_opens_at_its_first_bookmark() {
     // On a busy machine, a timer may add steps to the 18 of two writes. Such a run is made again.
     let is_undisturbed = |text: &str| text.contains("Step 17: ") && !text.contains("Step 18: ");
-    let lecture = "put x 1\nbookmark one\nput x 2\nwhat-if #10 drop\nbookmark two\nsave week 3\nsave talk.json\n";
+    let lecture = "put x 1\nbookmark one\nput x 2\nwhat-if #10 drop\nbookmark two\nsave \"week 3\"\nsave talk.json\n";
     let (home, saved) = wait_for("a lecture without a timer", || {
         let home = Home::new();
         fs::create_dir(home.0.path().join("epaxos-tui")).unwrap();
@@ -279,9 +279,9 @@ fn a_named_run_outlasts_all_others_and_opens_at_its_first_bookmark() {
         is_undisturbed(&printed(&saved)).then_some((home, saved))
     });
     saved.success().stdout(contains("resume \"week 3\" opens it"));
-    home.pipe("put y 1\nsave week 3\n", "")
+    home.pipe("put y 1\nsave \"week 3\"\n", "")
         .code(1)
-        .stderr(contains("use save! week 3 to replace it"));
+        .stderr(contains("use save! \"week 3\" to replace it"));
     wait_for("a run without a timer", || {
         is_undisturbed(&printed(&home.pipe("put z 1\nput z 2\n", "").success())).then_some(())
     });

@@ -303,7 +303,18 @@ impl App {
     /// Collects the names that complete a word at the prompt.
     pub(crate) fn known_names(&self) -> KnownNames {
         let cx = &self.monitor.context;
-        KnownNames { withheld: cx.front_end().withheld(), ..KnownNames::of(cx.view()) }
+        KnownNames {
+            withheld: cx.front_end().withheld(),
+            bookmarks: cx
+                .timeline
+                .chapters()
+                .into_iter()
+                .map(|(_, name)| name.to_owned())
+                .collect(),
+            branches: cx.timeline.run_tree.iter().map(|(_, branch)| branch.name.clone()).collect(),
+            runs: cx.settings.kept_runs.iter().cloned().collect(),
+            ..KnownNames::of(cx.view())
+        }
     }
 
     /// Whether the focused pane stands out, and its selection makes offers. A click does that without

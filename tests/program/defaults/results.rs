@@ -14,11 +14,6 @@ use crate::support::processes::program_path;
 use crate::support::terminal::Terminal;
 
 impl ProcessCluster {
-    fn piped(&self, line: &str, input: &str) -> assert_cmd::assert::Assert {
-        let mut command = self.command(line);
-        command.env("XDG_STATE_HOME", self.folder.path()).write_stdin(input).assert()
-    }
-
     fn on_screen(&self, arguments: &[&str]) -> Terminal {
         let mut command = CommandBuilder::new(program_path());
         command.cwd(self.folder.path());

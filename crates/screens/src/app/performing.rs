@@ -61,8 +61,8 @@ impl App {
                 (PaneKey::Go(to), Some(overlay)) => overlay.go(to, cx),
                 _ => self.screens.handle(key, cx),
             },
-            Action::Export(export, range) => {
-                start_export(cx, export, range.as_ref(), self.screens.diagram(cx))?;
+            Action::Export(export, steps) => {
+                start_export(cx, export, steps, self.screens.diagram(cx))?;
             }
             action => perform_in_monitor(self, &action)?,
         }

@@ -35,7 +35,7 @@ pub enum Action {
     /// Explain a command, a topic or a term. Without a name, show the overview.
     Help(String),
     Glossary(String),
-    Export(Export, Option<StepRange>),
+    Export(Export, Option<ExportedSteps>),
     Token,
     Share,
     RunLive,
@@ -75,6 +75,7 @@ pub enum PastAction {
     NextFork,
     Bookmark(Option<String>),
     Bookmarks,
+    DeleteBookmark(String),
     PreviousBookmark,
     NextBookmark,
     Branch(Option<String>),
@@ -100,6 +101,14 @@ pub enum Destination {
     /// After the step with this number.
     Step(u64),
     Bookmark(String),
+}
+
+/// The part of a run that an export is asked to show.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ExportedSteps {
+    Range(StepRange),
+    /// The chapter that begins at the bookmark with this name.
+    Chapter(String),
 }
 
 /// The steps between two positions. A step that is an end belongs to it.

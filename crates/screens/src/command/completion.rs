@@ -94,6 +94,9 @@ mod tests {
             instances: vec!["R0.1".to_owned(), "R0.0".to_owned()],
             messages: vec!["R0-5".to_owned()],
             rules: vec!["kind=Commit to=R1".to_owned()],
+            bookmarks: vec!["slow path".to_owned(), "second".to_owned()],
+            branches: vec!["main".to_owned(), "mine".to_owned()],
+            runs: vec!["week 3".to_owned()],
         };
         candidates(line, &known).1
     }
@@ -160,6 +163,17 @@ mod tests {
         assert_eq!(offered("lea"), ["learn"]);
         assert_eq!(offered("learn cy"), ["cycle", "cycle-of-three"]);
         assert_eq!(offered("nonsense "), Vec::<String>::new());
+    }
+
+    #[test]
+    fn the_names_that_the_user_has_given_are_completed() {
+        assert_eq!(offered("goto s"), [r#""slow path""#, "second", "start"]);
+        assert_eq!(offered("delete-bookmark se"), ["second"]);
+        assert_eq!(offered("export space-time se"), ["second"]);
+        assert_eq!(offered("export html start..se"), ["start..second"]);
+        assert_eq!(offered("compare main mi"), ["mine"]);
+        assert_eq!(offered("switch m"), ["main", "mine"]);
+        assert_eq!(offered("save! w"), [r#""week 3""#]);
     }
 
     #[test]

@@ -130,7 +130,7 @@ fn is_run_file(place: &str) -> bool {
 }
 
 /// Whether a word ends like the name of a file. `week-3.1` does not.
-pub(super) fn has_extension(word: &str) -> bool {
+pub(crate) fn has_extension(word: &str) -> bool {
     word.rsplit_once('.').is_some_and(|(_, ending)| ending.starts_with(char::is_alphabetic))
 }
 

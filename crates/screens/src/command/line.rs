@@ -6,7 +6,7 @@ use crate::command::row::Row;
 use crate::command::suggestion;
 use crate::command::table::TARGET;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
-use epaxos_core::script::typed::is_step_number;
+use epaxos_core::script::typed::{doubled_marks, is_step_number};
 use epaxos_observe::text::quoting;
 use epaxos_observe::text::quoting::Word;
 use epaxos_protocol::terms::id::{InstanceId, MessageId, ReplicaId};
@@ -57,6 +57,9 @@ impl Line {
         let name = row.name();
         match (row.reader, row.action()) {
             (Some(reader), _) => {
+                if let Some(doubt) = doubled_marks(&quoting::words(text).collect::<Vec<_>>()) {
+                    return Err(doubt);
+                }
                 let mut arguments = Arguments::new(text);
                 let line = reader(&mut arguments)
                     .and_then(|action| Ok(Self { row, action, replicas: arguments.finish()? }));

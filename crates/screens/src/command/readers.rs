@@ -4,15 +4,15 @@ use crate::cells::theme::Theme;
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
 use crate::command::action::Destination;
+use crate::command::action::ExportedSteps;
 use crate::command::action::PastAction;
 use crate::command::action::ScreenAction;
 use crate::command::action::StepRange;
 use crate::command::arguments::{ArgumentError, Arguments};
-use crate::command::exporting::{Export, ExportFormat, has_extension};
+use crate::command::exporting::{Export, has_extension};
 use crate::command::ids::{PaneId, Screen};
 use crate::command::row::Row;
 use crate::command::saving::Save;
-use epaxos_analysis::export::Format;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::cluster::ProposedOperation;
@@ -126,9 +126,10 @@ pub(crate) fn theme(line: &mut Arguments) -> Read {
 }
 
 pub(crate) fn save(line: &mut Arguments, replace: bool) -> Read {
-    let file = line.text()?;
-    if file.is_empty() {
-        return Err(ArgumentError::Missing("a name for the run, or a file"));
+    let file = line.word()?.filter(|file| !file.is_empty());
+    let file = file.ok_or(ArgumentError::Missing("a name for the run, or a file"))?;
+    if let Some(surplus) = line.word()? {
+        return Err(one_too_many(&surplus, "save takes one name"));
     }
     Ok(match Save::new(&file, replace) {
         Some(picture) => ScreenAction::Save(picture).into(),
@@ -138,18 +139,36 @@ pub(crate) fn save(line: &mut Arguments, replace: bool) -> Read {
 
 pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {
     let format = line.needed_word("a format and a file")?;
-    let mut words = line.words()?;
-    let range = words.iter().position(|word| is_range(word)).map(|at| words.remove(at));
-    let export = Export::new(&format, words.join(" "), replace)?;
-    let Some((from, to)) = range.as_deref().and_then(|range| range.split_once("..")) else {
-        return Ok(Action::Export(export, None));
+    let (steps, file) = match &line.words()?[..] {
+        [] => (None, String::new()),
+        [range] if is_range(range) => (Some(exported_steps(range)?), String::new()),
+        // It may also be a bookmark, which only the run knows.
+        [file] => (None, file.clone()),
+        [file, range] if is_range(range) && !is_range(file) => {
+            (Some(exported_steps(range)?), file.clone())
+        }
+        [steps, file] if !is_range(file) => (Some(exported_steps(steps)?), file.clone()),
+        [.., surplus] => {
+            return Err(one_too_many(surplus, "export takes one chapter or range, and one file"));
+        }
     };
-    if export.format != ExportFormat::View(Format::SpaceTime) {
-        return Err(format!("export {format} takes no range of steps; only space-time does").into());
-    }
+    Ok(Action::Export(Export::new(&format, file, replace)?, steps))
+}
+
+fn exported_steps(word: &str) -> Result<ExportedSteps, String> {
+    let Some((from, to)) = word.split_once("..").filter(|_| is_range(word)) else {
+        return Ok(ExportedSteps::Chapter(word.to_owned()));
+    };
     let end = |word: &str, open| if word.is_empty() { Ok(open) } else { destination(word) };
-    let range = StepRange { from: end(from, Destination::Start)?, to: end(to, Destination::End)? };
-    Ok(Action::Export(export, Some(range)))
+    Ok(ExportedSteps::Range(StepRange {
+        from: end(from, Destination::Start)?,
+        to: end(to, Destination::End)?,
+    }))
+}
+
+fn one_too_many(word: &str, rule: &str) -> ArgumentError {
+    let word = word.escape_debug();
+    format!("'{word}' is one word too many: {rule}; quote a name with spaces").into()
 }
 
 /// Whether a word is like `#3..#40` or `intro..crash`, and not a file like `../slide.svg` or `a..b.svg`.

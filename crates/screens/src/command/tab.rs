@@ -25,6 +25,12 @@ pub struct KnownNames {
     pub messages: Vec<String>,
     /// The rules of `hold`.
     pub rules: Vec<String>,
+    /// The bookmarks, in their order.
+    pub bookmarks: Vec<String>,
+    /// The branches of the run.
+    pub branches: Vec<String>,
+    /// The runs that are kept under a name.
+    pub runs: Vec<String>,
     /// The commands that the front end cannot execute.
     pub withheld: &'static [&'static str],
 }
@@ -57,7 +63,7 @@ impl KnownNames {
             instances: latest.iter().map(|(id, _)| id.to_string()).collect(),
             messages: held.map(|flight| flight.envelope.id.to_string()).collect(),
             rules: view.conditions.holds.iter().map(ToString::to_string).collect(),
-            withheld: &[],
+            ..Self::default()
         }
     }
 }
@@ -287,8 +293,39 @@ pub(crate) fn observer(line: &BegunLine) -> Vec<String> {
     [replica(line), line.first_of(["all"])].concat()
 }
 
-pub(crate) fn format(line: &BegunLine) -> Vec<String> {
-    line.first_of(ExportFormat::names())
+pub(crate) fn export(line: &BegunLine) -> Vec<String> {
+    match (line.given, line.word.split_once("..")) {
+        ([_format], Some((from, _))) => {
+            prefixed(&format!("{from}.."), quoted(&line.known.bookmarks))
+        }
+        ([_format], None) => quoted(&line.known.bookmarks),
+        _ => line.first_of(ExportFormat::names()),
+    }
+}
+
+pub(crate) fn bookmark(line: &BegunLine) -> Vec<String> {
+    line.first_of(quoted(&line.known.bookmarks))
+}
+
+pub(crate) fn destination(line: &BegunLine) -> Vec<String> {
+    [bookmark(line), line.first_of(["start", "end", "now"])].concat()
+}
+
+pub(crate) fn branch(line: &BegunLine) -> Vec<String> {
+    line.first_of(&line.known.branches)
+}
+
+pub(crate) fn two_branches(line: &BegunLine) -> Vec<String> {
+    if line.given.len() < 2 { line.known.branches.clone() } else { Vec::new() }
+}
+
+pub(crate) fn run(line: &BegunLine) -> Vec<String> {
+    line.first_of(quoted(&line.known.runs))
+}
+
+/// Returns names as words of a line.
+fn quoted(names: &[String]) -> Vec<String> {
+    names.iter().map(|name| text(name.as_bytes())).collect()
 }
 
 pub(crate) fn theme(line: &BegunLine) -> Vec<String> {

@@ -173,7 +173,7 @@ const PAST: &[Row] = &[
         "Show another step; the live cluster is not affected",
     )
     .reads("goto #1", readers::goto)
-    .tab(|line| line.first_of(["start", "end", "now"])),
+    .tab(tab::destination),
     command("previous-action", "", "Go back to the previous step that is not a delivery")
         .means(|| PastAction::PreviousAction.into())
         .keys(&[char('[')]),
@@ -193,6 +193,11 @@ const PAST: &[Row] = &[
     command("bookmarks", "", "List the bookmarks, which are the chapters of the run")
         .also(&["chapters"])
         .means(|| PastAction::Bookmarks.into()),
+    command("delete-bookmark", "NAME", "Delete a bookmark")
+        .reads("delete-bookmark here", |line| {
+            Ok(Action::Past(PastAction::DeleteBookmark(line.needed_word("a bookmark")?)))
+        })
+        .tab(tab::bookmark),
     command("previous-bookmark", "", "Go back to the previous bookmark")
         .means(|| PastAction::PreviousBookmark.into())
         .keys(&[char('(')]),
@@ -207,7 +212,8 @@ const PAST: &[Row] = &[
     command("switch", "NAME", "Go to the end of a branch; main is the original run")
         .reads("switch main", |line| {
             Ok(Action::Past(PastAction::Switch(line.needed_word("a branch")?)))
-        }),
+        })
+        .tab(tab::branch),
     command(
         "what-if",
         "[#N] drop|deliver|duplicate|delay|swap|crash [R]|change OP|add OP [@R] [as NAME]",
@@ -226,13 +232,16 @@ const PAST: &[Row] = &[
     .keys(&[char('=')])
     .reads("compare main alt1", |line| {
         Ok(Action::Past(PastAction::Compare(line.word()?, line.word()?)))
-    }),
+    })
+    .tab(tab::two_branches),
     command("rename-branch", "[NAME] NEW", "Rename a branch, by default the current one")
-        .reads("rename-branch mine", readers::rename_branch),
+        .reads("rename-branch mine", readers::rename_branch)
+        .tab(tab::branch),
     command("delete-branch", "NAME", "Delete a branch from which no other branch starts")
         .reads("delete-branch alt1", |line| {
             Ok(Action::Past(PastAction::Delete(line.needed_word("a branch")?)))
-        }),
+        })
+        .tab(tab::branch),
     command(
         "run-live",
         "",
@@ -356,21 +365,23 @@ const FILES: &[Row] = &[
         "Keep the run under a name or in a .json file; or the screen, as .txt or .svg",
     )
     .means(|| ScreenAction::Save(Save::default()).into())
-    .reads("save lecture", |line| readers::save(line, false)),
+    .reads("save lecture", |line| readers::save(line, false))
+    .tab(tab::run),
     command("save!", "NAME|FILE", "Save, and replace an existing run or file")
-        .reads("save! lecture", |line| readers::save(line, true)),
+        .reads("save! lecture", |line| readers::save(line, true))
+        .tab(tab::run),
     command(
         "export",
         "FORMAT [BOOKMARK|FROM..TO] [FILE]",
-        "Export as html, script or another format; space-time takes a chapter or a range",
+        "Export this branch as html, script or another format; or a chapter or a range",
     )
     .means(|| ScreenAction::DraftExport.into())
     .keys(&[char('e')])
     .reads("export html run.html", |line| readers::export(line, false))
-    .tab(tab::format),
+    .tab(tab::export),
     command("export!", "FORMAT [BOOKMARK|FROM..TO] FILE", "Export, and replace an existing file")
         .reads("export! html run.html", |line| readers::export(line, true))
-        .tab(tab::format),
+        .tab(tab::export),
     command("token", "", "Show and copy this branch as one line, for replay")
         .means(|| Action::Token),
     command("share", "", "Copy a link that opens this run at this step, in the web page")

@@ -8,6 +8,7 @@ mod runs;
 mod wins;
 
 use crate::command::action::Action;
+use crate::command::exporting::Export;
 use crate::command::ids::Screen;
 use crate::model::actions::live::on_reports;
 use crate::model::actions::syncing::sync_derived;
@@ -83,6 +84,14 @@ impl Monitor {
     #[must_use]
     pub fn with_bookmarks(mut self, bookmarks: BTreeMap<String, (BranchId, u64)>) -> Self {
         self.context.timeline.bookmarks = bookmarks;
+        self
+    }
+
+    /// Notes where the run was saved, if `save` could write there.
+    #[must_use]
+    pub fn with_place(mut self, place: Option<&str>) -> Self {
+        let saved = place.and_then(|place| Export::of_run(place.to_owned(), false).ok());
+        self.context.timeline.place = saved.and_then(|export| export.file);
         self
     }
 

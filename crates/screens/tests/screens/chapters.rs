@@ -94,13 +94,45 @@ fn a_slide_has_its_range_also_beyond_the_displayed_step() {
 }
 
 #[test]
+fn an_export_has_the_whole_branch_whatever_step_is_displayed() {
+    let mut user = lecture(LARGE);
+    let lines = ["export dot", "export space-time", "export html"];
+    let at_the_end = lines.map(|line| written(&mut user, line));
+    assert!(at_the_end[2].about.ends_with("(27 steps of main)"), "{}", at_the_end[2].about);
+    go(&mut user, "goto one");
+    assert_eq!(lines.map(|line| written(&mut user, line)), at_the_end);
+    let first = written(&mut user, "export dot start..two");
+    assert!(first.text.contains("R0.0") && !first.text.contains("R1.0"), "{}", first.text);
+
+    go(&mut user, "goto two; put z 9; start");
+    let of_branch = written(&mut user, "export trace").text;
+    assert!(of_branch.contains("put z 9") && !of_branch.contains("put y 2"), "{of_branch}");
+}
+
+#[test]
+fn a_deleted_bookmark_joins_two_chapters() {
+    let mut user = lecture(LARGE);
+    go(&mut user, "delete-bookmark two");
+    assert!(written(&mut user, "export space-time one").about.ends_with("18 steps from #0 to #17"));
+    assert_eq!(written(&mut user, "save talk").about, "the run (27 steps, 2 bookmarks)");
+}
+
+#[test]
 fn what_cannot_be_written_is_refused_with_its_cause() {
     let mut user = lecture(LARGE);
     for (line, cause) in [
         ("export space-time three..two", "its start must come before its end"),
         ("export space-time one..four", "unknown bookmark \"four\""),
         ("export space-time #3..#99", "unknown step #99"),
-        ("export html one..two", "takes no range"),
+        ("export script one..two", "takes no range"),
+        ("export html two..three", "begins at the first step, as in start..#17"),
+        ("export space-time tow slide.svg", "unknown bookmark \"tow\""),
+        ("export space-time tow", "unknown bookmark \"tow\""),
+        ("export html as run.html", "unknown bookmark \"as\""),
+        ("export space-time two my slide.svg", "'slide.svg' is one word too many"),
+        ("export space-time one..two two..three", "'two..three' is one word too many"),
+        ("save as foo", "'foo' is one word too many"),
+        ("delete-bookmark four", "unknown bookmark \"four\""),
         ("save 12", "is no number"),
         ("save ../up", "should end in .json"),
         ("save run.jsonl", "should end in .json"),

@@ -369,11 +369,12 @@ fn bound_actions() -> Vec<Action> {
 
 #[test]
 fn the_export_command_takes_a_format_and_a_file() {
+    let mut user = User::conflict(LARGE);
+    let steps = user.view().log.len();
     let written = |target: Export, text| {
-        let about = target.format.about().to_owned();
+        let about = format!("{} ({steps} steps of main)", target.format.about());
         UiEffect::Write(ExportedFile { target, text, about, remark: None })
     };
-    let mut user = User::conflict(LARGE);
     user.press("e");
     assert_eq!((user.app.mode(), user.app.prompt().text()), (Mode::Prompt, "export "));
     user.type_in("sv");

@@ -76,6 +76,7 @@ const ROWS: &[(&str, &str, &str, &str)] = &[
     (WRITTEN, "bookmark", "", "goto m1 returns"),
     ("bookmark a; put x 1; bookmark b", "bookmarks", "", "a: after 0 steps of main\n► b: after 9"),
     ("bookmark a; put x 1; bookmark b", "previous-bookmark", "", "bookmark 1 of 2: a"),
+    ("bookmark a", "delete-bookmark a", "", "deleted the bookmark a"),
     ("put x 1; back; bookmark b; start", "next-bookmark", "", "bookmark 1 of 1: b"),
     (WRITTEN, "branch", "", "this is alt1"),
     (BRANCH, "branches", "", "alt1: 15 steps, starts in main after 1 step"),

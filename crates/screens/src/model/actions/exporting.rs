@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use crate::command::action::StepRange;
-use crate::command::exporting::{Export, ExportFormat, ExportedFile};
+use crate::command::action::ExportedSteps;
+use crate::command::exporting::{Export, ExportFormat, ExportedFile, has_extension};
 use crate::model::actions::jobs::start_task;
 use crate::model::context::Context;
 use crate::model::context::task::{TaskResult, Work};
@@ -12,7 +12,8 @@ use epaxos_analysis::export::space_time::{self, DiagramPart};
 use epaxos_analysis::export::{Format, html};
 use epaxos_core::Cluster;
 use epaxos_core::timeline::saved_run::SavedRun;
-use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
 
 /// The text of a file, and what it contains if its format does not say all.
@@ -20,32 +21,21 @@ type Content = Result<(String, Option<String>), String>;
 
 type Making = Box<dyn FnOnce() -> Content + Send + Sync>;
 
-/// Writes the displayed run in a format. `diagram` has the user's settings for a space-time diagram.
+/// Writes the displayed branch in a format, whatever step of it is displayed. `diagram` has the user's settings for a
+/// space-time diagram.
 pub(crate) fn start_export(
     cx: &mut Context,
     mut target: Export,
-    range: Option<&StepRange>,
+    steps: Option<ExportedSteps>,
     diagram: DiagramPart,
 ) -> Result<(), String> {
     let (branch, _) = cx.timeline.position();
     let format = target.format;
+    let steps = steps.or_else(|| take_chapter(cx, &mut target));
+    let steps = steps.map(|steps| resolve(cx, &steps, format)).transpose()?;
     let make: Making = match format {
-        ExportFormat::View(Format::SpaceTime) => {
-            let steps = match range {
-                Some(range) => Some(cx.timeline.resolve_range(range)?),
-                None => take_chapter(cx, &mut target.file)?,
-            };
-            make_diagram(cx, steps, diagram)?
-        }
-        ExportFormat::View(Format::Trace) => {
-            let view = cx.view().clone();
-            let filter = cx.trace_filter.clone();
-            Box::new(move || Ok((export::trace::text(&view, &filter), None)))
-        }
-        ExportFormat::View(format) => {
-            let view = cx.view().clone();
-            Box::new(move || Ok((export::export(format, &view), None)))
-        }
+        ExportFormat::View(Format::SpaceTime) => make_diagram(cx, steps, diagram)?,
+        ExportFormat::View(format) => make_of_view(cx, format, steps)?,
         ExportFormat::Branch(format) => {
             let run = cx.timeline.run_tree.extract(branch);
             Box::new(move || Ok((format.write(&run, BranchId::MAIN)?, None)))
@@ -54,7 +44,12 @@ pub(crate) fn start_export(
             let run_tree = cx.timeline.run_tree.clone();
             Box::new(move || Ok((comparison(run_tree, branch)?, None)))
         }
-        ExportFormat::Run => make_saved_run(cx)?,
+        ExportFormat::Run => {
+            let make = make_saved_run(cx)?;
+            cx.timeline.place.clone_from(&target.file);
+            cx.settings.kept_runs.extend(target.run_name().map(str::to_owned));
+            make
+        }
     };
     let remark = what_it_lacks(cx, format);
     let work = Work::export(move || match make() {
@@ -95,19 +90,81 @@ fn make_saved_run(cx: &Context) -> Result<Making, String> {
 /// A branch, and some of its steps.
 type Steps = (BranchId, Range<u64>);
 
-/// Returns the steps of a chapter, if the words after the format begin with its name. The rest is the file.
-fn take_chapter(cx: &Context, file: &mut Option<String>) -> Result<Option<Steps>, String> {
-    let words = file.clone().unwrap_or_default();
-    let rest_after = |name: &String| {
-        let rest = words.strip_prefix(name.as_str())?;
-        (rest.is_empty() || rest.starts_with(' ')).then(|| (name.clone(), rest.trim_start()))
+/// Takes the only word after the format for a chapter, if it is no file.
+fn take_chapter(cx: &Context, target: &mut Export) -> Option<ExportedSteps> {
+    let format = target.format;
+    let is_chapter = |word: &mut String| {
+        let is_file = has_extension(word) || word.contains('/') || word == "-";
+        let is_known = cx.timeline.bookmarks.contains_key(word);
+        match format {
+            // A mistyped bookmark must not become the name of a file with other steps.
+            ExportFormat::View(Format::SpaceTime) => is_known || !is_file,
+            ExportFormat::View(_) => is_known && !is_file,
+            _ => false,
+        }
     };
-    // Of `fast` and `fast path`, the longer name comes later.
-    let Some((name, rest)) = cx.timeline.bookmarks.keys().rev().find_map(rest_after) else {
-        return Ok(None);
+    target.file.take_if(is_chapter).map(ExportedSteps::Chapter)
+}
+
+/// Returns the steps that the user has named, if the format can show just these.
+fn resolve(cx: &Context, steps: &ExportedSteps, format: ExportFormat) -> Result<Steps, String> {
+    let (branch, steps) = match steps {
+        ExportedSteps::Range(range) => cx.timeline.resolve_range(range)?,
+        ExportedSteps::Chapter(name) => cx.timeline.chapter(name)?,
     };
-    *file = (!rest.is_empty()).then(|| rest.to_owned());
-    cx.timeline.chapter(&name).map(Some)
+    match format {
+        ExportFormat::View(Format::SpaceTime) => Ok((branch, steps)),
+        ExportFormat::View(_) if steps.start == 0 => Ok((branch, steps)),
+        ExportFormat::View(_) => Err(format!(
+            "export {format} begins at the first step, as in start..#{}; only space-time takes any range",
+            steps.end - 1
+        )),
+        _ => Err(format!("export {format} takes no range of steps")),
+    }
+}
+
+type Viewing = Box<dyn FnOnce() -> Result<View, String> + Send + Sync>;
+
+/// Returns how a task gets the view after so many steps of a branch. `None` stands for all steps.
+fn view_after(cx: &Context, branch: BranchId, end: Option<u64>) -> Result<Viewing, String> {
+    let tree = &cx.timeline.run_tree;
+    let (shown, here) = cx.timeline.position();
+    let is_here = end.or(tree.get(branch).map(Branch::len)) == Some(here)
+        && tree.passes(shown, (branch, here));
+    // The simulator cannot run every cluster, so it replays only what the monitor does not have.
+    let known = match &cx.timeline.live {
+        Some(live) if branch == BranchId::MAIN && end.is_none() => Some(&live.view),
+        _ => is_here.then(|| cx.view()),
+    };
+    if let Some(view) = known.cloned() {
+        return Ok(Box::new(move || Ok(view)));
+    }
+    tree.check_reproducible()?;
+    let mut run = tree.extract(branch);
+    Ok(Box::new(move || {
+        let cluster =
+            run.at(BranchId::MAIN, end.unwrap_or(u64::MAX)).map_err(|error| error.to_string())?;
+        Ok(cluster.view().clone())
+    }))
+}
+
+fn make_of_view(cx: &Context, format: Format, steps: Option<Steps>) -> Result<Making, String> {
+    let (shown, _) = cx.timeline.position();
+    let (branch, end) = steps.map_or((shown, None), |(branch, steps)| (branch, Some(steps.end)));
+    let view = view_after(cx, branch, end)?;
+    let name =
+        cx.timeline.run_tree.get(branch).map(|branch| branch.name.clone()).unwrap_or_default();
+    let filter = cx.trace_filter.clone();
+    Ok(Box::new(move || {
+        let view = view()?;
+        let text = match format {
+            Format::Trace => export::trace::text(&view, &filter),
+            format => export::export(format, &view),
+        };
+        let first = if end.is_some() { "the first " } else { "" };
+        let steps = counted(view.log.len(), "step");
+        Ok((text, Some(format!("{} ({first}{steps} of {name})", format.about()))))
+    }))
 }
 
 fn make_diagram(
@@ -120,20 +177,16 @@ fn make_diagram(
     part.steps = steps.map(|(_, steps)| steps);
     part.bookmarks =
         cx.timeline.bookmarks_along(branch).map(|(at, name)| (at, name.to_owned())).collect();
-    let end = part.steps.as_ref().map_or(here, |steps| steps.end);
-    let draw = move |view: &View| {
-        let diagram = space_time::picture(view, &part)?;
-        Ok((diagram.svg, Some(format!("the space-time diagram of {}", diagram.extent))))
+    let view = match part.steps.as_ref().map(|steps| steps.end) {
+        // A later view has these steps too.
+        Some(end) if end <= here && cx.timeline.run_tree.passes(shown, (branch, end)) => {
+            view_after(cx, shown, Some(here))?
+        }
+        end => view_after(cx, branch, end)?,
     };
-    // The simulator cannot run every cluster, so it replays only steps that the screen has not reached.
-    if end <= here && cx.timeline.run_tree.passes(shown, (branch, end)) {
-        let view = cx.view().clone();
-        return Ok(Box::new(move || draw(&view)));
-    }
-    cx.timeline.run_tree.check_reproducible()?;
-    let mut run = cx.timeline.run_tree.extract(branch);
     Ok(Box::new(move || {
-        draw(run.at(BranchId::MAIN, end).map_err(|error| error.to_string())?.view())
+        let diagram = space_time::picture(&view()?, &part)?;
+        Ok((diagram.svg, Some(format!("the space-time diagram of {}", diagram.extent))))
     }))
 }
 

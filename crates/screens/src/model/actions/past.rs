@@ -45,6 +45,11 @@ pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String>
         PastAction::Bookmarks => {
             cx.show_result("bookmarks".to_owned(), Ok(cx.timeline.list_bookmarks()));
         }
+        PastAction::DeleteBookmark(name) => {
+            cx.timeline.resolve_destination(&Destination::Bookmark(name.clone()))?;
+            cx.timeline.bookmarks.remove(&name);
+            cx.notify(format!("deleted the bookmark {}", text(name.as_bytes())), Severity::Good);
+        }
         PastAction::PreviousBookmark => go_to_bookmark(cx, cx.timeline.nearest_bookmark(false)?)?,
         PastAction::NextBookmark => go_to_bookmark(cx, cx.timeline.nearest_bookmark(true)?)?,
         PastAction::Branch(name) => begin_branch(cx, name.as_deref())?,

@@ -1,6 +1,6 @@
 //! The settings of the monitor.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +37,8 @@ pub struct MonitorSettings {
     pub lessons: BTreeMap<String, LessonProgress>,
     /// Whether the monitor saves its run when it ends.
     pub saves_runs: bool,
+    /// The names of the runs in the state folder.
+    pub kept_runs: BTreeSet<String>,
     /// What shows the monitor. Where a person types, the monitor tells keys from text that was meant for the prompt,
     /// which needs the [`Context::clock`](crate::model::context::Context::clock).
     pub front_end: FrontEnd,
@@ -76,6 +78,7 @@ impl MonitorSettings {
             presenting: false,
             lessons: BTreeMap::new(),
             saves_runs: false,
+            kept_runs: BTreeSet::new(),
             front_end: FrontEnd::Headless,
             reduces_motion: false,
             own_lessons: Vec::new(),

@@ -37,6 +37,8 @@ pub struct Timeline {
     pub(crate) parked: Option<((BranchId, u64), Box<SimulatedCluster>)>,
     /// The bookmarks, by name.
     pub bookmarks: BTreeMap<String, (BranchId, u64)>,
+    /// The name or the file under which the user has last saved or opened the run.
+    pub place: Option<String>,
     /// How often the display has switched to another cluster. After a switch, everything that was
     /// derived from the previous view is outdated.
     pub switches: u64,
@@ -64,6 +66,7 @@ impl Timeline {
             replay: None,
             parked: None,
             bookmarks: BTreeMap::new(),
+            place: None,
             switches: 0,
             last_step_start: None,
             stopped: None,

@@ -85,10 +85,10 @@ impl Monitor {
             Action::Cancel => cancel(cx)?,
             Action::Help(name) => show_help(cx, &name)?,
             Action::Glossary(word) => explain_term(cx, &word)?,
-            Action::Export(export, range) => {
+            Action::Export(export, steps) => {
                 let diagram =
                     DiagramPart { filter: cx.trace_filter.clone(), ..DiagramPart::default() };
-                start_export(cx, export, range.as_ref(), diagram)?;
+                start_export(cx, export, steps, diagram)?;
             }
             Action::Token => start_token(cx),
             Action::RunLive => start_rerun(cx),
