@@ -39,10 +39,13 @@ impl Measure {
         let unit = self.unit.unwrap_or(1.0);
         let text: String = cell.split_whitespace().collect();
         let number = text.trim_end_matches(char::is_alphabetic);
+        let is_grouped = |sign| number.split_once(sign).is_some_and(|(_, rest)| rest.len() == 3);
+        if unit < 1.0 && (is_grouped(',') || is_grouped('.')) {
+            return Err("the sign may mark thousands or decimals; write a whole number without it"
+                .to_owned());
+        }
         // Thousands of milliseconds exceed the maximum, except for the first.
-        let may_be_thousands =
-            |(whole, rest): (&str, &str)| rest.len() == 3 && (whole == "1" || unit < 1.0);
-        if number.split_once(',').is_some_and(may_be_thousands) {
+        if is_grouped(',') && number.starts_with("1,") {
             return Err(
                 "the comma may mark thousands or decimals; omit it, or write a point".to_owned()
             );

@@ -109,7 +109,8 @@ fn an_error_names_its_line_and_cause() {
         ("from,to,rtt,note\na,b,50,x\na,c,n/a,y\nb,c,250,z", "line 3: \"n/a\" for c: "),
         ("# rtt in s\nrtt (ms),a,b,c\na,0,1,2", "line 2: \"rtt (ms)\" names a second unit"),
         ("one-way rtt,a,b,c\na,0,1,2", "line 1: \"one-way rtt\" names round trips and one-way"),
-        ("rtt (us);a;b;c\na;0;50,000;2", "line 2: \"50,000\" for b: the comma may mark"),
+        ("rtt (us);a;b;c\na;0;50,000;2", "line 2: \"50,000\" for b: the sign may mark"),
+        ("rtt (us);a;b;c\na;0;50.000;2", "line 2: \"50.000\" for b: the sign may mark"),
         (",a,b,c\na,0,1,3", "the round-trip time b-c is missing"),
     ] {
         let found = parse(text).expect_err(text);
