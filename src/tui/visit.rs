@@ -111,7 +111,7 @@ impl Visit {
             let place = text(place.as_bytes());
             write!(
                 sentence,
-                " {place} has no later changes; to add them, type save! {place} there."
+                "\nLater changes are not in {place}; to put them there, type save! {place} after resume."
             )?;
         }
         Ok(is_saved.then_some(sentence))
@@ -166,7 +166,7 @@ mod tests {
         let mut monitor = monitor.with_place(Some("week 3"));
         let last = visit.end(&mut monitor, &Prompt::default(), None).unwrap().unwrap();
         assert!(
-            last.contains(part) && last.ends_with(r#"to add them, type save! "week 3" there."#),
+            last.contains(part) && last.ends_with(r#"type save! "week 3" after resume."#),
             "{last}"
         );
     }
