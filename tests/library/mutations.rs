@@ -67,7 +67,7 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::BY_ARRIVAL, 5, 6, "order"),
     (mutations::ABANDON_NOOPS, 5, 2, "liveness"),
     (mutations::ABANDON_HELD, 5, 141, "liveness"),
-    (mutations::ENDLESS_BACKOFF, 5, 0, "liveness"),
+    (mutations::ENDLESS_BACKOFF, 5, 58, "liveness"),
     (mutations::EXECUTE_REPEATED, 5, 7, "once"),
     (mutations::FORGET_PROMISES, 5, 2, "ballots"),
     (mutations::FORGET_PRE_ACCEPTS, 5, 2_697, "agreement"),

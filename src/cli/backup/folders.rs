@@ -44,7 +44,9 @@ pub(super) fn back_up(
         writer.add(item)?;
     }
     writer.target.flush()?;
-    losses.iter().for_each(|loss| progress.warn(loss));
+    for loss in &losses {
+        progress.warn(loss);
+    }
     Ok((header, replica))
 }
 

@@ -187,7 +187,9 @@ fn the_outputs_of_an_attached_or_stored_cluster_are_private() {
         ("own", "--replicas 3", usual),
     ] {
         // Two of the files replace older ones.
-        ["trace", "dot"].iter().for_each(|old| cluster.write_file(&format!("{name}.{old}"), "old"));
+        for old in ["trace", "dot"] {
+            cluster.write_file(&format!("{name}.{old}"), "old");
+        }
         let outputs = "--record N.recording --trace N.trace --export dot=N.dot --metrics N.metrics";
         let typed = "get x\nsave N.json\nexport html N.html\n";
         cluster

@@ -55,7 +55,7 @@ impl<M: StateMachine> Replica<M> {
                     self.on_snapshot_timer(now, out);
                 }
                 _ if self.losses.next_timer() == Some((time, timer)) => {
-                    self.on_retry_timer(now, out)
+                    self.on_retry_timer(now, out);
                 }
                 TimerKind::FastPath => {
                     // Under load, replies are late although all replicas are up (see `load.rs`).

@@ -29,9 +29,9 @@ impl Monitor {
             let events = mpsc::unbounded_channel().0.into();
             let cluster = RemoteCluster::attach(&options, events).await.unwrap();
             while let Some(done) = orders.recv().await {
-                let paused = NetworkConditions { paused: true, ..NetworkConditions::default() };
+                let conditions = NetworkConditions { paused: true, ..NetworkConditions::default() };
                 for id in ReplicaId::all(3) {
-                    let pause = UserOperation::SetConditions(paused.clone().into());
+                    let pause = UserOperation::SetConditions(conditions.clone().into());
                     cluster.control(id, pause).await.unwrap();
                 }
                 done.send(()).unwrap();

@@ -60,7 +60,7 @@ impl Listener for OwnUserListener {
                 }
                 Some(user) => {
                     self.log.log(|more| {
-                        warn!("rejected a connection of user {user} to {address}{more}")
+                        warn!("rejected a connection of user {user} to {address}{more}");
                     });
                     self.rejections.close(
                         stream,
