@@ -201,7 +201,7 @@ impl Pane for LessonPane {
         } else {
             let height = area.height.into();
             let end = page::of(lessons, cx, area.width.into()).scroll_end(height);
-            self.scroll.clamp_offset(end, height);
+            self.scroll.restore_offset(end, height);
         }
     }
 

@@ -42,6 +42,12 @@ impl ListState {
     pub(crate) fn clamp_offset(&mut self, length: usize, height: usize) {
         self.offset = self.offset.min(length.saturating_sub(height));
     }
+
+    /// Like [`Self::clamp_offset`], but returns to where the user has scrolled after the pane was larger for a while.
+    pub(crate) fn restore_offset(&mut self, length: usize, height: usize) {
+        self.offset = self.preferred_offset;
+        self.clamp_offset(length, height);
+    }
 }
 
 #[cfg(test)]
