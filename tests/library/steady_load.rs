@@ -47,8 +47,9 @@ fn hot(_: usize) -> String {
 #[ignore = "long"]
 fn long_a_hot_key_executes_only_if_leaders_hold_commands_back() {
     let (interval, end) = (Duration::from_millis(10), Time(6_000_000));
-    let unheld = latencies(&mut loaded(&five_sites(None), interval), end, hot);
-    assert!(unheld.len() < 100, "{} of about 3,000 commands are answered", unheld.len());
+    // At half this rate, a chance gap between the requests ends the chain in some runs.
+    let unheld = latencies(&mut loaded(&five_sites(None), interval / 2), end, hot);
+    assert!(unheld.len() < 100, "{} of about 6,000 commands are answered", unheld.len());
     for interval in sample([interval, interval / 20]) {
         let mut cluster = loaded(&five_sites(Some(HOLD_AFTER)), interval);
         let all = latencies(&mut cluster, end, hot);

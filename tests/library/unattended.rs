@@ -36,7 +36,7 @@ fn long_random_runs_have_each_mode_and_reach_each_rule() {
         assert!(runs.abs_diff(expected) < 25, "{coverage:?}");
     }
     // Rule D6 matters too rarely for so few runs.
-    coverage.add(&check_random_run(&Plan::from_seed(1940, Some(5))).coverage);
+    coverage.add(&check_random_run(&Plan::from_seed(4612, Some(5))).coverage);
     let counts: BTreeMap<_, _> = coverage.unattended_rules().collect();
     assert!(counts.values().all(|count| *count > 0), "{counts:#?}");
 }

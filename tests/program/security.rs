@@ -549,7 +549,7 @@ expect said: get y = 1
     assert!(output.status.success(), "{output:?}");
     assert!(report.contains("passed    line 14: expect said: get y = 1"), "{report}");
 
-    let report = String::from_utf8_lossy(&anonymous.stdout);
+    let report = String::from_utf8_lossy(&anonymous.stderr);
     assert!(!anonymous.status.success(), "{report}");
     assert!(report.contains("accepts only TLS connections"), "{report}");
     let output = grade(&[&credentials, &["--start", "true"][..]].concat());

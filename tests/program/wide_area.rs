@@ -104,7 +104,9 @@ fn long_the_report_says_when_commands_were_held_back() {
     let folder = tempfile::tempdir().unwrap();
     let line = "bench --topology sosp-5 --virtual --conflict 100 --duration 5s";
     let result = |options| json(folder.path(), &format!("{line} --json{options}"));
-    assert_eq!(result(""), result(" --hold-after never"), "the published load is not held back");
+    let mut never = result(" --hold-after never");
+    assert!(std::mem::replace(&mut never["rows"][0]["hold_after"], 12.into()).is_null());
+    assert_eq!(result(""), never, "the published load is not held back");
     assert!(result(" --hold-after 2")["held"].as_f64().unwrap() > 0.5);
     let on_grpc = "bench --topology sosp-3 --conflict 100 --rate 300 --duration 2s --warm-up 0s";
     for line in [line, on_grpc] {

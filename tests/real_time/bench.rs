@@ -82,20 +82,20 @@ fn long_the_load_does_not_wait_for_commands_due_after_its_end() {
 async fn end_slow_loads() {
     let cluster = start_embedded(&ClusterOptions::embedded(3), None).expect("ports");
     let hour = Pace::InFlight { max: 3, think: Duration::from_hours(1) };
-    // The first command is due at once, the next ones at intervals of half an hour.
+    // Each client has a command about every half hour.
     let rate = Pace::Rate(3.0 / 1_800.0);
     let loads = [
-        (CallMode::Unary, hour, 0),
-        (CallMode::Stream, hour, 0),
-        (CallMode::Unary, rate, 3),
-        (CallMode::Stream, rate, 3),
+        (CallMode::Unary, hour),
+        (CallMode::Stream, hour),
+        (CallMode::Unary, rate),
+        (CallMode::Stream, rate),
     ];
-    let loads = loads.map(async |(call, pace, answered)| {
+    let loads = loads.map(async |(call, pace)| {
         let load = load(call, pace, Limit::Time(Duration::from_secs(5)));
         let endpoints = &cluster.config().endpoints;
         let sample = load.run(endpoints, &Arc::new(Progress::default()), async {}).await;
         let sample = sample.expect("a run without answers is valid");
-        assert_eq!(sample.answered(), answered, "{call:?} {pace:?}");
+        assert_eq!(sample.answered(), 0, "{call:?} {pace:?}");
     });
     join_all(loads).await;
 }

@@ -124,7 +124,7 @@ fn long_grade_writes_to_no_cluster_that_is_late_or_silent() {
     let cluster = ProcessCluster::start(3);
     cluster.answer(0, &["put", "x", "mine"]);
     let signal_all = |signal| (0..3).for_each(|id| cluster.signal(id, signal));
-    cluster.write_file("own.lesson", "# Own\n\n## One\n\n> put x 1\n> settle\n");
+    cluster.write_file("own.lesson", "# Own\n\nreplicas: 3\n\nA test.\n\n## One\n\nA write.\n\n> put x 1\n> settle\nexpect said: put x 1 = ok\n");
     signal_all(Signal::STOP);
     let silent = cluster.command("grade own.lesson --config config.json").assert();
     silent.code(1).stderr(contains("R0 at ").and(contains("has not said whether it stores keys")));

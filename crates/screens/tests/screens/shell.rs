@@ -65,6 +65,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("next-fork", "branch; step; start"),
     ("previous-bookmark", "bookmark; step"),
     ("next-bookmark", "bookmark; start"),
+    ("delete-bookmark here", "bookmark here"),
     ("switch main", ""),
     ("what-if #2 drop", ""),
     ("compare", "branch"),
