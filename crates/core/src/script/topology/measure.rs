@@ -39,7 +39,9 @@ impl Measure {
         let unit = self.unit.unwrap_or(1.0);
         let text: String = cell.split_whitespace().collect();
         let number = text.trim_end_matches(char::is_alphabetic);
-        let is_grouped = |sign| number.split_once(sign).is_some_and(|(_, rest)| rest.len() == 3);
+        let is_group =
+            |digits: &str| digits.len() == 3 && digits.bytes().all(|digit| digit.is_ascii_digit());
+        let is_grouped = |sign| number.split_once(sign).is_some_and(|(_, rest)| is_group(rest));
         if unit < 1.0 && (is_grouped(',') || is_grouped('.')) {
             return Err("the sign may mark thousands or decimals; write a whole number without it"
                 .to_owned());
