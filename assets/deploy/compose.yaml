@@ -33,7 +33,8 @@ services:
       - |
         cd /authority
         if [ -e ca.pem ]; then renew=--renew; fi
-        epaxos-tui certs . --config /etc/epaxos/config.json --host "${PUBLIC_HOST:-${ADDRESS:-localhost}}" $$renew
+        epaxos-tui certs . --config /etc/epaxos/config.json $$renew \
+          --host "${ADDRESS:-localhost}" --host "${PUBLIC_HOST:-localhost}"
         for id in 0 1 2 3 4; do
           cp ca.pem operator.pem operator.key /replicas/$$id
           cp replica-$$id.pem /replicas/$$id/replica.pem
