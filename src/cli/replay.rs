@@ -144,7 +144,7 @@ pub(crate) fn open(file: &Path, typed: &Path, screen: &ScreenArguments) -> anyho
     }
     keep_stored_values_private(&run.recorded.run_tree);
     let config = run.recorded.run_tree.config().clone();
-    let place = typed.to_str().filter(|_| SavedRun::is_one(&bytes));
+    let place = if SavedRun::is_one(&bytes) { typed.to_str() } else { None };
     monitor::look_at(screen, config, |monitor| {
         monitor.with_opened_run(&name(typed), run).with_place(place)
     })

@@ -220,7 +220,8 @@ fn the_replaced_file_of_a_colleague_keeps_its_owner() {
         return;
     }
     let cluster = ProcessCluster::stopped(3);
-    let (folder, teacher) = (cluster.folder.path(), 4321);
+    let folder = cluster.folder.path();
+    let teacher = 4321;
     let shared = folder.join("shared");
     fs::create_dir(&shared).unwrap();
     set_mode(&shared, 0o777);

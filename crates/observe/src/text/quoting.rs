@@ -135,7 +135,10 @@ fn read_quotation(word: &mut Word, mark: char, doubled: Doubled, rest: &mut &str
                 // An exported script begins a new quotation at each caret.
                 let after_pair =
                     rest.strip_prefix(mark).filter(|after| mark == '"' || !after.starts_with('^'));
-                let Some(after) = after_pair.filter(|_| doubled == Doubled::IsText) else { return };
+                let Some(after) = after_pair else { return };
+                if doubled != Doubled::IsText {
+                    return;
+                }
                 word.push(mark);
                 *rest = after;
             }

@@ -156,8 +156,9 @@ pub(crate) fn export(line: &mut Arguments, replace: bool) -> Read {
 }
 
 fn exported_steps(word: &str) -> Result<ExportedSteps, String> {
-    let Some((from, to)) = word.split_once("..").filter(|_| is_range(word)) else {
-        return Ok(ExportedSteps::Chapter(word.to_owned()));
+    let (from, to) = match word.split_once("..") {
+        Some(ends) if is_range(word) => ends,
+        _ => return Ok(ExportedSteps::Chapter(word.to_owned())),
     };
     let end = |word: &str, open| if word.is_empty() { Ok(open) } else { destination(word) };
     Ok(ExportedSteps::Range(StepRange {

@@ -22,7 +22,8 @@ struct Monitor {
 impl Monitor {
     async fn attach(scene: &mut Scene, name: &str) -> Self {
         let process = scene.outsider();
-        let (endpoints, name) = (scene.config.clone(), name.to_owned());
+        let endpoints = scene.config.clone();
+        let name = name.to_owned();
         let options = AttachOptions { endpoints, credentials: None, read_only: false, name };
         let (pauses, mut orders) = mpsc::unbounded_channel::<oneshot::Sender<()>>();
         process.start(async move {

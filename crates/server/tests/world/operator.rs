@@ -168,7 +168,11 @@ pub async fn status(config: Vec<String>) -> Vec<(String, Option<String>)> {
     };
     members
         .map(|(at, answer)| {
-            (at, answer.map_or_else(|error| Some(error.to_string()), |it| trouble(it.health)))
+            (
+                at,
+                answer
+                    .map_or_else(|error| Some(error.to_string()), |status| trouble(status.health)),
+            )
         })
         .collect()
 }

@@ -280,7 +280,7 @@ impl MonitorConnection {
             self.own_conditions().take_if(|own| *own != conditions);
             self.report(SessionItem::Event(ClusterEvent::ChangedBy { by, conditions }));
         }
-        self.own_conditions().clone().filter(|_| is_new && !self.hello.read_only)
+        if is_new && !self.hello.read_only { self.own_conditions().clone() } else { None }
     }
 
     fn own_conditions(&self) -> MutexGuard<'_, Option<NetworkConditions>> {

@@ -35,7 +35,10 @@ impl<'a> Presence<'a> {
 
     pub(super) async fn set(&self, is_present: bool) {
         let mut told = self.is_present.lock().await;
-        if let Some(monitor) = self.monitor.as_ref().filter(|_| *told != is_present) {
+        if *told == is_present {
+            return;
+        }
+        if let Some(monitor) = &self.monitor {
             let action = if is_present { MonitorAction::Attach } else { MonitorAction::Forget };
             // The replica may stop at any time, and all its operations then fail.
             self.replica.control(ControlOperation::Monitor(monitor.clone(), action)).await.ok();
