@@ -9,6 +9,7 @@ mod checks;
 mod claims;
 mod clients;
 mod commands;
+mod confirmation;
 mod content;
 mod contrast;
 mod dashboard;
