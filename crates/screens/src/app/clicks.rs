@@ -10,8 +10,7 @@ use crate::command::line::Line;
 use crate::command::offer::{Offer, OfferAction};
 use crate::command::pane_key::EditKey;
 use crate::command::row::Row;
-use crate::model::actions::consent;
-use crate::model::actions::consent::give_consent;
+use crate::model::actions::confirmation::{Source, confirm_input};
 use crate::model::context::Severity;
 use crate::widgets::overlay::Overlay;
 
@@ -27,18 +26,10 @@ pub(crate) fn accept(app: &mut App, offer: &Offer) {
         Ok(lines) => lines,
         Err(sentence) => return app.monitor.context.notify(sentence, Severity::Bad),
     };
-    let changes = |line: &Line| line.action.script().is_some_and(|command| !command.is_read_only());
-    let is_harmful = lines.iter().any(changes) || offer.is(ScreenAction::CrashOrRestart);
-    let is_live = app.monitor.context.showing().is_live();
-    let is_confirmed = app.guard.asked_about_click.take().as_ref() == Some(offer);
-    if is_harmful && is_live && app.monitor.context.is_elsewhere() && !is_confirmed {
-        app.guard.asked_about_click = Some(offer.clone());
-        let question = "the cluster runs in other processes; click again to go ahead";
-        return app.monitor.context.notify(question, Severity::Bad);
-    }
-    let disturbs = lines.iter().filter_map(|line| line.action.script()).any(consent::disturbs);
-    if is_confirmed && (disturbs || offer.is(ScreenAction::CrashOrRestart)) {
-        give_consent(&mut app.monitor.context);
+    let actions = lines.iter().map(|line| &line.action).chain(offer.command());
+    let actions: Vec<Action> = actions.cloned().collect();
+    if !confirm_input(&mut app.monitor.context, &actions, Source::Click) {
+        return;
     }
     match &offer.action {
         OfferAction::Execute(command) => {

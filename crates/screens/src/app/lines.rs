@@ -7,6 +7,7 @@ use crate::command::action::Action;
 use crate::command::action::CourseAction;
 use crate::command::action::PastAction;
 use crate::command::line::Line;
+use crate::model::actions::confirmation::Source;
 use crate::model::actions::lesson_step::finish_film;
 use crate::widgets::overlay::Overlay;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
@@ -33,7 +34,10 @@ impl App {
         let text = if is_step_number(text.trim()) { format!("why {}", text.trim()) } else { text };
         let result = self.monitor.parse(&text).and_then(|line| {
             let Some(line) = line else { return Ok(()) };
-            self.guard.check(&line, &self.monitor.context)?;
+            let has_strayed = mem::take(&mut self.guard.has_strayed);
+            if has_strayed && self.context().needs_confirmation(&line.action, Source::StrayLine) {
+                return Err("you began this line in the panes; Enter runs it, Esc drops it".into());
+            }
             self.execute_line(line)
         });
         if let Err(sentence) = result {

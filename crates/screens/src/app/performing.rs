@@ -11,6 +11,7 @@ use crate::command::keys::KeyContext;
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::PaneKey;
 use crate::model::actions::checking::Obstacle;
+use crate::model::actions::confirmation::withdraw_question;
 use crate::model::actions::exporting::start_export;
 use crate::model::actions::jobs::stop_replay;
 use crate::model::actions::playback::set_presenting;
@@ -38,22 +39,18 @@ impl App {
 
     /// Performs an action, or returns why it cannot.
     pub(crate) fn perform(&mut self, action: Action) -> Result<(), String> {
-        if let Err(Obstacle::Refused(reason)) = self.monitor.context.check(&action) {
-            self.monitor.withdraw_question();
+        let cx = &mut self.monitor.context;
+        if let Err(Obstacle::Refused(reason)) = cx.check(&action) {
+            withdraw_question(cx);
             return Err(reason);
         }
         // The way to the answer may lead through the prompt.
-        let may_answer = match &action {
-            Action::Edit(EditKey::Enter) => true,
-            other => {
-                self.monitor.asks_about(other)
-                    || other.leads_to_a_line() && self.monitor.asks_about(&Action::Reset)
-            }
-        };
+        let may_answer = action == EditKey::Enter.into()
+            || cx.asks_about(&action)
+            || action.leads_to_a_line() && cx.asks_about(&Action::Reset);
         if !may_answer {
-            self.monitor.withdraw_question();
+            withdraw_question(cx);
         }
-        let cx = &mut self.monitor.context;
         match action {
             Action::Screen(action) => change_screen(self, action)?,
             Action::Edit(key) => edit(self, key)?,
@@ -82,11 +79,11 @@ fn perform_in_monitor(app: &mut App, action: &Action) -> Result<(), String> {
     match action {
         // An open answer would hold the views again.
         &Action::NOW => drop(app.overlay.take_if(|window| matches!(window, Overlay::Why))),
-        Action::Reset if !app.monitor.asks_about(action) => app.after_reset.clear(),
+        Action::Reset if !app.context().asks_about(action) => app.after_reset.clear(),
         _ => {}
     }
     app.monitor.perform(action.clone())?;
-    if matches!(action, Action::Cancel | Action::Reset) && !app.monitor.asks_about(action) {
+    if matches!(action, Action::Cancel | Action::Reset) && !app.context().asks_about(action) {
         app.waiting_lines.clear();
     }
     if matches!(action, Action::Quit | Action::Reset) {
@@ -151,7 +148,11 @@ fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
             app.monitor.show_window("legend".to_owned(), lines);
         }
         ScreenAction::Wake => submit(cx, ScriptCommand::Wake { replica: cx.selection.replica() }),
-        ScreenAction::CrashOrRestart => submit(cx, cx.selection.crash_or_restart(cx.view())),
+        ScreenAction::CrashOrRestart => {
+            // The next press of the key must ask again.
+            withdraw_question(cx);
+            submit(cx, cx.selection.crash_or_restart(cx.view()));
+        }
         ScreenAction::Copy => {
             let text = app.text_to_copy().filter(|text| !text.is_empty());
             let text = text.ok_or("nothing is selected here to copy")?;

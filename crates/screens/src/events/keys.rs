@@ -9,7 +9,6 @@ use crate::app::typing::{Risk, Stroke, StrokeVerdict, Typing};
 use crate::app::{App, Mode};
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
-use crate::command::action::PastAction;
 use crate::command::action::PlayerAction;
 use crate::command::action::ScreenAction;
 use crate::command::ids::Screen;
@@ -17,16 +16,16 @@ use crate::command::keys::KeyPress;
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::PaneKey;
 use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
-use crate::model::actions::consent::give_consent;
+use crate::model::actions::confirmation::{Harm, Source, ask_to_repeat, confirm_input};
 use crate::model::actions::jobs::can_cancel;
 use crate::model::actions::lesson_step::finish_film;
 use crate::model::actions::player::waits_for_release;
 use crate::model::actions::viewpoint::return_to;
 use crate::model::actions::viewpoint::viewpoint;
+use crate::model::context::MonitorSettings;
 use crate::model::context::Navigation;
 use crate::model::context::course::active::ActiveLesson;
 use crate::model::context::key_route::KeyHolder;
-use crate::model::context::{MonitorSettings, Severity};
 use crate::widgets::overlay::Overlay;
 use crate::widgets::prompt::editing::Edit;
 
@@ -36,7 +35,6 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     }
     let event = with_english_shortcut(event, &app.monitor.context.settings);
     app.pointer.clicked = None;
-    app.guard.asked_about_click = None;
     if is_escape_and_key(app, event) {
         on_key(app, KeyEvent::new(KeyCode::Esc, KeyModifiers::NONE));
         app.settle();
@@ -86,7 +84,6 @@ fn with_english_shortcut(event: KeyEvent, settings: &MonitorSettings) -> KeyEven
 /// Gives a key to its receiver at once.
 fn press(app: &mut App, event: KeyEvent) {
     interrupt(app);
-    app.guard.asked = None;
     match (bound_command(app, &event), &mut app.overlay, app.mode) {
         (Some(command), _, _) => execute(app, command),
         (None, Some(Overlay::Palette(palette)), _) => palette.edit(event),
@@ -242,10 +239,8 @@ fn bound_command(app: &mut App, event: &KeyEvent) -> Option<Action> {
 
 fn risk(app: &App, action: &Action) -> Risk {
     let cx = &app.monitor.context;
-    let steps = matches!(action, &Action::STEP_ALL | Action::Player(_));
     let starts_lesson = cx.lesson().is_none_or(ActiveLesson::is_complete);
     match action {
-        Action::Quit | Action::Past(PastAction::Branch(_)) => Risk::Harm,
         // People hold this key down, so it cannot wait.
         Action::Player(PlayerAction::Step) => Risk::None,
         Action::Player(PlayerAction::PauseOrRun) if cx.has_next_step() => Risk::None,
@@ -253,70 +248,45 @@ fn risk(app: &App, action: &Action) -> Risk {
         | Action::Screen(ScreenAction::Mouse)
         | Action::Pane(PaneKey::LogWidget(_)) => Risk::Change,
         Action::Course(CourseAction::Next) if starts_lesson => Risk::Change,
-        _ if !action.changes_cluster() => Risk::None,
-        _ if !app.allows(action) => Risk::Change,
-        Action::Screen(ScreenAction::CrashOrRestart) => Risk::Harm,
-        _ if !steps && cx.timeline.change_starts_branch() => Risk::Harm,
-        _ => Risk::Change,
+        _ if action.changes_cluster() && !app.allows(action) => Risk::Change,
+        _ => match cx.harm_of(action) {
+            Harm::None | Harm::Reset => Risk::None,
+            Harm::Write | Harm::Delay | Harm::Fault => Risk::Change,
+            Harm::Crash | Harm::Branch | Harm::Quit => Risk::Harm,
+        },
     }
 }
 
 fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
     for verdict in verdicts {
-        let asked = app.guard.asked.take();
-        if verdict == StrokeVerdict::Execute(Action::Quit) {
-            app.monitor.show_home();
-            keep_keys(app);
-        }
         match verdict {
-            StrokeVerdict::Execute(Action::Quit) if app.monitor.context.is_elsewhere() => {
-                quit_after_question(app);
-            }
-            StrokeVerdict::Execute(command) => {
-                let risk = risk(app, &command);
-                // An answer waits only so that its verdict stays hidden. It can be taken back.
-                if risk != Risk::None && !matches!(command, Action::Course(CourseAction::Answer(_)))
-                {
-                    app.guard.before = None;
-                }
-                let is_doubtful = app.monitor.context.is_elsewhere() && risk == Risk::Harm;
-                if is_doubtful && asked.as_ref() != Some(&command) {
-                    ask(app, command, "the cluster runs in other processes");
-                } else {
-                    if is_doubtful && command == Action::Screen(ScreenAction::CrashOrRestart) {
-                        give_consent(&mut app.monitor.context);
-                    }
-                    execute(app, command);
-                }
-            }
-            StrokeVerdict::Doubt(key, command) => {
-                ask(app, command, &format!("'{key}' came amid other letters"));
+            StrokeVerdict::Execute(action) => execute_letter(app, action),
+            StrokeVerdict::Doubt(key, action) => {
+                let cx = &mut app.monitor.context;
+                let advice = format!("press the key again to {}", cx.effect_of_key(&action));
+                // The repetition of this key must not skip the question about unsaved work.
+                let answers = Vec::from_iter((action != Action::Quit).then_some(action));
+                ask_to_repeat(cx, answers, format!("'{key}' came amid other letters; {advice}"));
             }
         }
         app.settle();
     }
 }
 
-fn ask(app: &mut App, command: Action, reason: &str) {
-    let cx = &app.monitor.context;
-    let effect = match command {
-        Action::Quit => "quit".to_owned(),
-        Action::Screen(ScreenAction::CrashOrRestart) => {
-            cx.selection.crash_or_restart(cx.view()).to_string()
-        }
-        Action::Player(PlayerAction::PauseOrRun) => "pause or run".to_owned(),
-        _ => "start a branch".to_owned(),
-    };
-    app.guard.asked = Some(command);
-    app.monitor.context.notify(format!("{reason}; press the key again to {effect}"), Severity::Bad);
-}
-
-/// Quits at the second key, since one letter is too little to leave a cluster in other processes.
-fn quit_after_question(app: &mut App) {
-    if app.monitor.asks_about(&Action::Quit) {
-        return execute(app, Action::Quit);
+/// Performs the action of a letter that was meant as a key.
+fn execute_letter(app: &mut App, action: Action) {
+    // The question concerns the cluster, and not the lesson.
+    if action == Action::Quit {
+        app.monitor.show_home();
+        keep_keys(app);
     }
-    let fate =
-        if app.monitor.context.view().config.external { "end with" } else { "continue without" };
-    app.monitor.ask(Action::Quit, format!("the replicas {fate} the monitor; quit again to leave"));
+    let risk = risk(app, &action);
+    // An answer waits only so that its verdict stays hidden. It can be taken back.
+    if risk != Risk::None && !matches!(action, Action::Course(CourseAction::Answer(_))) {
+        app.guard.before = None;
+    }
+    let cx = &mut app.monitor.context;
+    if risk != Risk::Harm || confirm_input(cx, std::slice::from_ref(&action), Source::Key) {
+        execute(app, action);
+    }
 }

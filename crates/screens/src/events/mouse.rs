@@ -17,6 +17,7 @@ use crate::command::pane_key::EditKey;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
+use crate::model::actions::confirmation::withdraw_question;
 use crate::model::actions::timeline::go_to_and_report;
 use crate::model::context::{Navigation, Severity};
 use crate::panes::charts;
@@ -120,8 +121,9 @@ fn scroll(app: &mut App, at: Position, to: Movement) {
 
 /// Selects what is at this position. A second click on the same item opens it.
 fn click(app: &mut App, at: Position) {
-    app.guard.asked_about_click = None;
     let cx = &mut app.monitor.context;
+    // The click may select another replica than the one that the question names.
+    withdraw_question(cx);
     if let Some(overlay) = &mut app.overlay {
         return match overlay.click(at, cx) {
             WindowClick::Close => app.overlay = None,

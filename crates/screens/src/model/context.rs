@@ -29,6 +29,7 @@ mod addressees;
 pub(crate) mod answers;
 pub(crate) mod challenge;
 mod chart_clock;
+mod confirmation;
 pub(crate) mod course;
 pub(crate) mod demo;
 mod derived;
@@ -62,6 +63,7 @@ use crate::command::action::Action;
 use crate::command::front_end::FrontEnd;
 use crate::command::keys::KeyContext;
 use crate::model::context::checks::Checks;
+use crate::model::context::confirmation::Confirmation;
 use crate::model::context::course::Course;
 use crate::model::context::course::active::ActiveLesson;
 use crate::model::context::demo::Demo;
@@ -108,6 +110,8 @@ pub struct Context {
     pub settings: MonitorSettings,
     /// Messages to the user, and actions outside the panes.
     pub feedback: Feedback,
+    /// The open question.
+    pub(in crate::model) confirmation: Confirmation,
     /// Background work on the run.
     pub(crate) jobs: Jobs,
     /// The automatic playback.
@@ -138,6 +142,7 @@ impl Context {
             trace_filter: Query::default(),
             settings,
             feedback: Feedback::default(),
+            confirmation: Confirmation::default(),
             jobs: Jobs::default(),
             playback: Playback::default(),
             derived: Derived::default(),

@@ -7,7 +7,6 @@ mod performing;
 mod runs;
 mod wins;
 
-use crate::command::action::Action;
 use crate::command::exporting::Export;
 use crate::command::ids::Screen;
 use crate::model::actions::live::on_reports;
@@ -45,8 +44,6 @@ pub struct Monitor {
     pub(crate) context: Context,
     /// The runs that wait behind it. A live cluster goes on there.
     behind: Vec<Context>,
-    /// The action about which the monitor has just asked. Its repetition is the answer.
-    asked: Option<Action>,
     /// The advice that follows the last message.
     pub(crate) tips: Vec<&'static str>,
     /// Why files of the run have ended early.
@@ -62,7 +59,6 @@ impl Monitor {
         Self {
             context: Context::new(kind, config, settings),
             behind: Vec::new(),
-            asked: None,
             tips: Vec::new(),
             write_errors: Vec::new(),
             wins: Wins::default(),

@@ -7,7 +7,7 @@ use crate::command::action::PlayerAction;
 use crate::command::keys::KeyContext;
 use crate::command::rates::RateChange;
 use crate::model::actions::clocks::start_branch_clock;
-use crate::model::actions::consent::has_consent_to;
+use crate::model::actions::confirmation::confirm_command;
 use crate::model::actions::lesson_step::play_film;
 use crate::model::actions::lesson_step::run_film;
 use crate::model::actions::playback::set_rate;
@@ -66,7 +66,7 @@ fn play_or_stop(cx: &mut Context) {
     if cx.has_real_time() || cx.playback.on || cx.ahead() != Ahead::Time {
         return play_or_pause(cx);
     }
-    if !has_consent_to(cx, &ScriptCommand::Pause) {
+    if !confirm_command(cx, &ScriptCommand::Pause) {
         return;
     }
     start_playback(cx);

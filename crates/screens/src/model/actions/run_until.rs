@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use crate::model::actions::confirmation::confirm_command;
 use crate::model::actions::confirming::as_text;
-use crate::model::actions::consent::has_consent_to;
 use crate::model::actions::jobs::end_until;
 use crate::model::actions::playback::mark_step_start;
 use crate::model::actions::replaying::continue_advance;
@@ -47,7 +47,7 @@ pub(crate) fn execute_until(cx: &mut Context, goal: Goal) {
 /// checks each new entry.
 fn start_until(cx: &mut Context, goal: Goal) {
     // The run ends with a pause.
-    if !has_consent_to(cx, &ScriptCommand::Pause) {
+    if !confirm_command(cx, &ScriptCommand::Pause) {
         return;
     }
     end_until(cx);

@@ -1,7 +1,7 @@
 //! Executes a script command on the displayed cluster, whichever that is.
 
 use crate::model::actions::branch_execution::execute_on_branch;
-use crate::model::actions::consent::has_consent_to;
+use crate::model::actions::confirmation::confirm_command;
 use crate::model::actions::jobs::end_until;
 use crate::model::actions::playback::mark_step_start;
 use crate::model::actions::requests::order_of;
@@ -17,7 +17,7 @@ use epaxos_protocol::terms::time::Time;
 /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
 /// a branch. Panes need not know which one is displayed.
 pub(crate) fn submit(cx: &mut Context, command: ScriptCommand) {
-    if !has_consent_to(cx, &command) {
+    if !confirm_command(cx, &command) {
         return;
     }
     cx.feedback.submitted.push(command.clone());

@@ -8,7 +8,6 @@ use crate::model::context::answers::ONE_LINE;
 use crate::model::context::answers::ResultKind;
 use crate::model::context::notice::AnswerNotice;
 use crate::model::context::notice::Notice;
-use crate::model::context::requests::Consent;
 use crate::model::effect::UiEffect;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_core::script::command::ScriptCommand;
@@ -38,7 +37,6 @@ pub struct Feedback {
     pub(crate) answers: Answers,
     /// The script commands that the present event has caused.
     pub(crate) submitted: Vec<ScriptCommand>,
-    pub(crate) consent: Consent,
     /// The notices that a front end without a screen has yet to print.
     pub(crate) unprinted: Vec<Notice>,
     /// The number of answers to proposals so far.

@@ -40,15 +40,6 @@ pub struct PendingCommands {
     pub preview: Preview,
 }
 
-/// Whether the user has agreed to disturb an attached cluster.
-#[derive(Debug, Default)]
-pub(crate) struct Consent {
-    pub is_given: bool,
-    /// The commands about which the monitor has asked, and when. One action may consist of several. The repetition
-    /// of any is the answer.
-    pub questions: Vec<(ScriptCommand, Duration)>,
-}
-
 /// A command without a result.
 #[derive(Debug)]
 pub(crate) struct Pending {

@@ -10,6 +10,7 @@ use crate::command::line::without_sign;
 use crate::command::row::Row;
 use crate::command::suggestion;
 use crate::model::actions::checking::Obstacle;
+use crate::model::actions::confirmation::withdraw_question;
 use crate::model::actions::exporting::start_export;
 use crate::model::actions::jobs::cancel;
 use crate::model::actions::past::travel;
@@ -23,7 +24,6 @@ use crate::model::actions::typed::choose_target;
 use crate::model::actions::typed::execute_script;
 use crate::model::actions::typed::explain_term;
 use crate::model::actions::typed::show_help;
-use crate::model::context::Severity;
 use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
 use crate::model::monitor::course::follow_course;
@@ -68,8 +68,9 @@ impl Monitor {
 
     /// Performs an action, or returns why it cannot.
     pub fn perform(&mut self, action: Action) -> Result<(), String> {
-        let is_confirmed = self.asked.take().as_ref() == Some(&action);
         let cx = &mut self.context;
+        let is_confirmed = cx.asks_about(&action);
+        withdraw_question(cx);
         if let Err(Obstacle::Refused(reason)) = cx.check(&action) {
             return Err(reason);
         }
@@ -112,22 +113,6 @@ impl Monitor {
         let result =
             waiting.and_then(|action| action.map_or(Ok(()), |action| self.perform(action)));
         self.context.notify_error(result);
-    }
-
-    /// Asks the user to repeat an action.
-    pub(crate) fn ask(&mut self, action: Action, question: impl Into<String>) {
-        self.asked = Some(action);
-        self.notify(question, Severity::Bad);
-    }
-
-    /// Whether the monitor waits for the repetition of an action.
-    pub(crate) fn asks_about(&self, action: &Action) -> bool {
-        self.asked.as_ref() == Some(action)
-    }
-
-    /// Withdraws the question, since the user has done something else.
-    pub(crate) fn withdraw_question(&mut self) {
-        self.asked = None;
     }
 }
 

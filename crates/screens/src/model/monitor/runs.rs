@@ -8,6 +8,7 @@ use crate::command::action::CourseAction;
 use crate::command::ids::Screen;
 use crate::command::keys::KeyContext;
 use crate::model::actions::checking::check_reset;
+use crate::model::actions::confirmation::{ask_to_repeat, withdraw_question};
 use crate::model::actions::demo::start_demo;
 use crate::model::actions::following::release_views;
 use crate::model::actions::leaving::abandon;
@@ -161,6 +162,7 @@ fn replace_shown(monitor: &mut Monitor, mut run: Context) -> Context {
     run.clock = from.clock;
     run.feedback.revision = run.feedback.revision.max(from.feedback.revision) + 1;
     from.feedback.clear_message();
+    withdraw_question(from);
     from.playback.on = false;
     mem::replace(from, run)
 }
@@ -200,7 +202,8 @@ pub(super) fn reset(monitor: &mut Monitor, is_confirmed: bool) -> Result<(), Str
         .home()
         .and_then(|cx| cost_of_reset(cx.timeline.has_work(), cx.kind.hosting().has_outputs));
     if !is_confirmed && let Some(cost) = cost {
-        monitor.ask(Action::Reset, format!("{cost}; reset again to go ahead"));
+        let question = format!("{cost}; reset again to go ahead");
+        ask_to_repeat(&mut monitor.context, vec![Action::Reset], question);
     } else {
         monitor.show_home();
         monitor.context.feedback.effects.push(UiEffect::Reset);
@@ -218,7 +221,7 @@ pub(super) fn quit(monitor: &mut Monitor, is_confirmed: bool) {
     if !is_confirmed && expects_saving && cx.timeline.has_work() && !cx.is_run_saved() {
         let warning =
             "branches and bookmarks of this run are not saved; export them, or quit again to leave";
-        return monitor.ask(Action::Quit, warning);
+        return ask_to_repeat(cx, vec![Action::Quit], warning);
     }
     cx.feedback.effects.push(UiEffect::Quit);
 }
