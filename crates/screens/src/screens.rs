@@ -32,7 +32,7 @@ use crate::panes::space_time::SpaceTimePane;
 use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::trace::TracePane;
 use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
-use crate::widgets::pane::Handled;
+use crate::widgets::pane::{Clicked, Handled};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::explain::joined_ballots;
 use epaxos_analysis::export::space_time::DiagramPart;
@@ -326,17 +326,22 @@ impl Screens {
         self.jump_list.clear();
     }
 
-    /// Gives a key to the first pane that knows it.
-    pub(crate) fn handle(&mut self, key: PaneKey, cx: &mut Context) {
+    /// Gives a key to the first pane that knows it. Returns the actions that the key stands for there.
+    pub(crate) fn handle(&mut self, key: PaneKey, cx: &mut Context) -> Vec<Action> {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in self.candidates(key, cx) {
             match self.panes.get_mut(id).handle(key, layout.place(id, focus), cx) {
                 Handled::Ignored => {}
-                Handled::Done => return,
-                Handled::Shown => return self.reveal(id, &layout),
+                Handled::Done => break,
+                Handled::Shown => {
+                    self.reveal(id, &layout);
+                    break;
+                }
+                Handled::Actions(actions) => return actions,
             }
         }
+        Vec::new()
     }
 
     /// Focuses a pane of the displayed screen, if it is not visible otherwise.
@@ -380,12 +385,11 @@ impl Screens {
         }
     }
 
-    /// Focuses the pane at a position, and selects the item there. Returns numbers that identify the
-    /// item.
-    pub(crate) fn click(&mut self, at: Position, cx: &mut Context) -> Option<(PaneId, usize)> {
+    /// Focuses the pane at a position, and selects the item there.
+    pub(crate) fn click(&mut self, at: Position, cx: &mut Context) -> Option<Clicked> {
         let pane = self.focus_at(at, cx)?;
         let place = self.layout(cx).place(pane, pane);
-        Some((pane, self.panes.get_mut(pane).click(at, place, cx)?))
+        self.panes.get_mut(pane).click(at, place, cx)
     }
 
     /// Focuses the pane at a position, and returns it.

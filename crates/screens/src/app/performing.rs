@@ -15,9 +15,9 @@ use crate::model::actions::confirmation::withdraw_question;
 use crate::model::actions::exporting::start_export;
 use crate::model::actions::jobs::stop_replay;
 use crate::model::actions::playback::set_presenting;
-use crate::model::actions::questions::follow_link;
-use crate::model::actions::submitting::submit;
-use crate::model::actions::submitting::trigger;
+use crate::model::actions::preview::pick_message;
+use crate::model::actions::questions::{follow_link, move_in_answer};
+use crate::model::actions::typed::open_prompt_at;
 use crate::model::context::Context;
 use crate::model::context::Navigation;
 use crate::model::context::Severity;
@@ -54,10 +54,13 @@ impl App {
         match action {
             Action::Screen(action) => change_screen(self, action)?,
             Action::Edit(key) => edit(self, key)?,
-            Action::Pane(key) => match (key, &mut self.overlay) {
-                (PaneKey::Go(to), Some(overlay)) => overlay.go(to, cx),
-                _ => self.screens.handle(key, cx),
-            },
+            Action::Pane(key) => {
+                let actions = match (key, &mut self.overlay) {
+                    (PaneKey::Go(to), Some(overlay)) => Vec::from_iter(overlay.go(to, cx)),
+                    _ => self.screens.handle(key, cx),
+                };
+                actions.into_iter().try_for_each(|action| self.perform(action))?;
+            }
             Action::Export(export, steps) => {
                 start_export(cx, export, steps, self.screens.diagram(cx))?;
             }
@@ -126,6 +129,7 @@ fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
         }
         ScreenAction::OpenFilter => open_filter(app),
         ScreenAction::OpenPrompt => cx.navigate(Navigation::Prompt(None)),
+        ScreenAction::OpenPromptAt(replica) => open_prompt_at(cx, replica),
         ScreenAction::OpenPalette => open_palette(app),
         ScreenAction::DraftExport => cx.navigate(Navigation::Prompt(Some("export ".to_owned()))),
         ScreenAction::DraftWhatIf => {
@@ -141,17 +145,21 @@ fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
             cx.settings.theme = cx.theme().next();
             cx.notify(format!("theme: {}", cx.theme().name()), Severity::Plain);
         }
+        ScreenAction::PickMessage(id) => pick_message(cx, id),
         ScreenAction::Why => show_answer(app),
+        ScreenAction::MoveInAnswer(to) => move_in_answer(cx, to),
         ScreenAction::FollowLink => follow_link(cx),
         ScreenAction::Legend => {
             let lines = glossary::explain(app.screens.titles(cx));
             app.monitor.show_window("legend".to_owned(), lines);
         }
-        ScreenAction::Wake => submit(cx, ScriptCommand::Wake { replica: cx.selection.replica() }),
+        ScreenAction::Wake => {
+            let replica = cx.selection.replica();
+            app.perform(ScriptCommand::Wake { replica }.into())?;
+        }
         ScreenAction::CrashOrRestart => {
-            // The next press of the key must ask again.
-            withdraw_question(cx);
-            submit(cx, cx.selection.crash_or_restart(cx.view()));
+            let command = cx.selection.crash_or_restart(cx.view());
+            app.perform(command.into())?;
         }
         ScreenAction::Copy => {
             let text = app.text_to_copy().filter(|text| !text.is_empty());
@@ -275,7 +283,7 @@ fn enter(app: &mut App) -> Result<(), String> {
     match app.mode {
         Mode::Prompt if app.is_at_empty_prompt() => {
             if let Some(input) = app.monitor.context.chosen_input() {
-                trigger(&mut app.monitor.context, input);
+                app.perform(input.into())?;
             } else if app.enter_steps() {
                 app.perform(PlayerAction::Step.into())?;
             }

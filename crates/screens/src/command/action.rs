@@ -6,15 +6,19 @@ use crate::cells::theme::Theme;
 use crate::command::exporting::Export;
 use crate::command::ids::PaneId;
 use crate::command::ids::Screen;
-use crate::command::pane_key::{EditKey, PaneKey};
+use crate::command::pane_key::{EditKey, Movement, PaneKey};
 use crate::command::rates::RateChange;
 use crate::command::saving::Save;
+use epaxos_analysis::explain::question::Question;
+use epaxos_core::script::command::Inspection;
+use epaxos_core::script::command::MessageSelector;
 use epaxos_core::script::command::NetworkChange;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::command::StepCount;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::what_if::StepChange;
-use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_observe::control::pending_input::PendingInput;
+use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 
 /// A command with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -161,6 +165,8 @@ pub enum ScreenAction {
     Filter(String),
     OpenFilter,
     OpenPrompt,
+    /// Open the prompt for commands to this replica.
+    OpenPromptAt(ReplicaId),
     OpenPalette,
     /// Begin the line `export` at the prompt.
     DraftExport,
@@ -171,7 +177,11 @@ pub enum ScreenAction {
     NextObserver,
     Theme(Theme),
     NextTheme,
+    /// Select a message in the list of held ones. Pause the cluster if the message would move on.
+    PickMessage(MessageId),
     Why,
+    /// Go to another clause of the answer, or to another question.
+    MoveInAnswer(Movement),
     FollowLink,
     Legend,
     Wake,
@@ -303,6 +313,28 @@ impl Onward {
             Self::RealRule => "real rule",
             Self::NextChallenge => "next challenge",
         }
+    }
+}
+
+impl From<ScriptCommand> for Action {
+    fn from(command: ScriptCommand) -> Self {
+        Self::Cluster(command)
+    }
+}
+
+/// Delivers the message, or fires the timer.
+impl From<PendingInput> for Action {
+    fn from(input: PendingInput) -> Self {
+        Self::Cluster(match input {
+            PendingInput::Deliver(id) => ScriptCommand::Deliver(MessageSelector::Id(id)),
+            PendingInput::Wake(replica) => ScriptCommand::Wake { replica },
+        })
+    }
+}
+
+impl From<Question> for Action {
+    fn from(question: Question) -> Self {
+        Self::Cluster(ScriptCommand::Inspect(Inspection::Why(question)))
     }
 }
 

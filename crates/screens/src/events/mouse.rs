@@ -22,6 +22,7 @@ use crate::model::actions::timeline::go_to_and_report;
 use crate::model::context::{Navigation, Severity};
 use crate::panes::charts;
 use crate::widgets::overlay::WindowClick;
+use crate::widgets::pane::Clicked;
 
 /// Returns the offer under the pointer, if the event is a click.
 pub(super) fn clicked_offer(app: &App, event: &ScreenEvent) -> Option<Offer> {
@@ -148,7 +149,14 @@ fn click(app: &mut App, at: Position) {
         seek(app, step);
     } else if let Some(pane) = layout.pane_at(at) {
         point_at_panes(app);
-        let item = app.screens.click(at, &mut app.monitor.context);
+        let item = match app.screens.click(at, &mut app.monitor.context) {
+            Some(Clicked::Item(number)) => Some((pane, number)),
+            Some(Clicked::Action(action)) => {
+                app.execute(action);
+                None
+            }
+            None => None,
+        };
         // A whole column of the logs stands for its replica.
         let is_on_log = pane == PaneId::Logs && layout.place(pane, pane).rows(0).contains(at);
         if (item.is_some() || is_on_log)

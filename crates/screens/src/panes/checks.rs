@@ -18,7 +18,7 @@ use crate::model::context::failed_test::shows_only_messages;
 use crate::model::context::{Context, Navigation, Severity, Ticked};
 use crate::widgets::draw::{draw_lines, framed, offers, row_of};
 use crate::widgets::list::ListState;
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::check::{Property, Violation};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::text::count::counted;
@@ -118,10 +118,10 @@ impl Pane for ChecksPane {
         matches!(command, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let index = self.list.offset + place.row_at(at, 0)?;
         (index < self.listed(cx).len()).then(|| self.list.selected = index)?;
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn navigate(&mut self, to: &Navigation, cx: &mut Context) {

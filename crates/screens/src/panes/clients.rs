@@ -18,14 +18,13 @@ use crate::command::keys::KeyContext;
 use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::questions::ask;
 use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::panes::clients::list::{Order, TITLES};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, row_of};
 use crate::widgets::list::ListState;
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::explain::question::{About, Question};
 use epaxos_observe::metrics::series::{Request, RequestKey};
 
@@ -193,7 +192,7 @@ impl Pane for ClientsPane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
         match command {
             PaneKey::Go(to) => {
                 let by = to.by(place.height(HEADINGS));
@@ -209,7 +208,9 @@ impl Pane for ClientsPane {
                 let Some(request) = self.selected() else { return Handled::Ignored };
                 // Without an instance, the replica holds the command back.
                 let instance = request.instance.map(|(id, _)| About::Instance(id));
-                ask(cx, Question::new(instance.unwrap_or(About::Replica(request.at))));
+                return Handled::action(Question::new(
+                    instance.unwrap_or(About::Replica(request.at)),
+                ));
             }
             _ => return Handled::Ignored,
         }
@@ -224,11 +225,11 @@ impl Pane for ClientsPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<Clicked> {
         let index = self.place.offset + place.row_at(at, HEADINGS)?;
         (index < self.rows.len()).then(|| self.place.selected = index)?;
         self.hold();
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {

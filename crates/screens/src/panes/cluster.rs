@@ -22,13 +22,11 @@ use crate::cells::glyphs;
 use crate::cells::graph::shapes::Shape;
 use crate::cells::text;
 use crate::command::action::Action;
+use crate::command::action::ScreenAction;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::{Offer, Thing};
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::preview::pick_message;
-use crate::model::actions::submitting::trigger;
-use crate::model::actions::typed::open_prompt_at;
 use crate::model::context::lesson_step::Quiz;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Ticked, reach};
@@ -42,7 +40,7 @@ use crate::panes::cluster::traffic::{Marker, MovingMessages};
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{framed, legend, offers};
-use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::network::topology::Topology;
@@ -120,7 +118,10 @@ impl Pane for ClusterPane {
                 self.selected =
                     self.selected.saturating_add_signed(to.by(1)).min(cx.replicas() - 1);
             }
-            PaneKey::Open => open_prompt_at(cx, ReplicaId::from_index(self.selected)),
+            PaneKey::Open => {
+                let replica = ReplicaId::from_index(self.selected);
+                return Handled::action(ScreenAction::OpenPromptAt(replica));
+            }
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -134,7 +135,7 @@ impl Pane for ClusterPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let map = Map::of(&self.places, place.rows(0), cx);
         let markers = self.markers(&map, cx);
         let clicked = if cx.front_end().is_in_browser() {
@@ -144,17 +145,17 @@ impl Pane for ClusterPane {
             labels.iter().rfind(|label| label.cells.contains(at)).map(|label| label.marker.id)
         };
         if let Some(id) = clicked {
-            if self.picked.replace(id) == Some(id) && cx.showing().is_of_challenge() {
-                trigger(cx, PendingInput::Deliver(id));
+            let is_second_click = self.picked.replace(id) == Some(id);
+            return Some(Clicked::Action(if is_second_click && cx.showing().is_of_challenge() {
+                PendingInput::Deliver(id).into()
             } else {
-                pick_message(cx, id);
-            }
-            return None;
+                ScreenAction::PickMessage(id).into()
+            }));
         }
         let replica = map.replicas().position(|cells| cells.contains(at));
         self.link = links::at(at, &map, cx).filter(|_| replica.is_none());
         self.selected = replica?;
-        replica
+        replica.map(Clicked::Item)
     }
 
     fn focused_item(&self, _cx: &Context) -> FocusedItem {

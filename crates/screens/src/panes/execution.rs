@@ -32,7 +32,7 @@ use crate::panes::execution::lanes::DependencyLanes;
 use crate::panes::execution::list::ExecutionList;
 use crate::widgets::draw::dependencies::listed;
 use crate::widgets::draw::{Hold, draw_lines, framed_view, row_of};
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::check::Property;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::{InstanceView, View};
@@ -89,13 +89,13 @@ impl Pane for ExecutionPane {
         matches!(command, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let height = place.rows(HEADINGS).height;
         let above = self.rows_above(cx, height - footer_height(height));
         let index = self.list.place.offset + place.row_at(at, HEADINGS + above)?;
         let id = *self.list.listed(cx.view(), index, 1).first()?;
         cx.selection.select(id);
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn filter(&self) -> Option<&ListFilter> {

@@ -31,13 +31,12 @@ use crate::cells::text::{cell, left};
 use crate::command::offer::{Offer, Thing};
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::submitting::submit;
 use crate::model::context::faults::is_faulty;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Severity};
 use crate::panes::faults::matrix::LinkMatrix;
 use crate::widgets::draw::{draw_lines, framed, offers};
-use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use epaxos_core::script::command::{NetworkChange, Scope, ScriptCommand};
 use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_protocol::terms::id::ReplicaId;
@@ -75,14 +74,15 @@ impl FaultsPane {
     }
 
     /// Changes the selected link.
-    fn change_link(&self, command: PaneKey, cx: &mut Context) {
+    fn change_link(&self, command: PaneKey, cx: &mut Context) -> Handled {
         let Some(link) = self.selected_link() else {
             let sentence = format!("{} has no link to itself", self.link_cell.from);
-            return cx.notify(sentence, Severity::Bad);
+            cx.notify(sentence, Severity::Bad);
+            return Handled::Done;
         };
         let conditions = &cx.view().conditions;
         let change = match command {
-            PaneKey::Cut => return submit(cx, cut(link, !conditions.cuts.contains(&link))),
+            PaneKey::Cut => return Handled::action(cut(link, !conditions.cuts.contains(&link))),
             PaneKey::CutBothWays => return cut_both_ways(link, cx),
             PaneKey::LoseMore => {
                 let percent = next_above(conditions.loss.of(link), &PERCENTAGES);
@@ -99,7 +99,7 @@ impl FaultsPane {
             }
             _ => NetworkChange::Heal(Some(link)),
         };
-        submit(cx, change.into());
+        Handled::action(ScriptCommand::from(change))
     }
 
     /// Returns what the selected link offers, for each letter of the legend.
@@ -166,7 +166,7 @@ impl Pane for FaultsPane {
             | PaneKey::LoseMore
             | PaneKey::DelayMore
             | PaneKey::DuplicateMore
-            | PaneKey::HealLink => self.change_link(command, cx),
+            | PaneKey::HealLink => return self.change_link(command, cx),
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -188,14 +188,14 @@ impl Pane for FaultsPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let row = place.row_at(at, 1)?;
         // The size of the matrix includes its heading.
         let area = place.rows(0);
         let matrix = LinkMatrix::of(self.link_cell, cx.replicas(), area);
         let cell = matrix.cell_at(row, usize::from(at.x - area.x))?;
         self.link_cell = cell;
-        Some(cell.from.index() * cx.replicas() + cell.to.index())
+        Some(Clicked::Item(cell.from.index() * cx.replicas() + cell.to.index()))
     }
 
     fn focused_item(&self, _cx: &Context) -> FocusedItem {
@@ -247,14 +247,12 @@ fn cut(link: LinkId, cuts: bool) -> ScriptCommand {
 }
 
 /// Cuts a link in both directions. If both are cut, restores them.
-fn cut_both_ways(link: LinkId, cx: &mut Context) {
+fn cut_both_ways(link: LinkId, cx: &Context) -> Handled {
     let cuts = &cx.view().conditions.cuts;
     let links = [link, link.reversed()];
     let uncut: Vec<_> = links.into_iter().filter(|link| !cuts.contains(link)).collect();
     let (changed, cuts) = if uncut.is_empty() { (links.to_vec(), false) } else { (uncut, true) };
-    for link in changed {
-        submit(cx, cut(link, cuts));
-    }
+    Handled::Actions(changed.into_iter().map(|link| cut(link, cuts).into()).collect())
 }
 
 /// Returns the first value above `now`, or 0 after the last one.

@@ -27,7 +27,7 @@ use crate::panes::graph::state::{GraphState, GraphView};
 use crate::widgets::draw::{
     COPIED_COLUMNS, COPIED_ROWS, Hold, draw_lines, framed_view, offers, plain,
 };
-use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::View;
 use epaxos_observe::view::edges::depends;
@@ -163,8 +163,10 @@ impl Pane for GraphPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
-        (self.state.shown == GraphView::Picture).then(|| self.diagram.click(at, place, cx))?
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+        (self.state.shown == GraphView::Picture)
+            .then(|| self.diagram.click(at, place, cx))?
+            .map(Clicked::Item)
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {

@@ -19,7 +19,7 @@ use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{Hold, draw_lines, framed_view, instance, legend};
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -77,12 +77,14 @@ impl Pane for InstancesPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let row = place.row_at(at, HEADINGS)?;
         let leader = ReplicaId::from_index(leaders(place, cx).nth(row)?);
         let slot = self.slot_at(at.x, place, cx)?;
         cx.selection.select(InstanceId::new(leader, slot));
-        Some(row.saturating_mul(1_000_003).saturating_add(usize::try_from(slot).ok()?))
+        Some(Clicked::Item(
+            row.saturating_mul(1_000_003).saturating_add(usize::try_from(slot).ok()?),
+        ))
     }
 
     fn filter(&self) -> Option<&ListFilter> {

@@ -13,14 +13,13 @@ use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::lessons::go_on;
 use crate::model::context::challenge::ActiveChallenge;
 use crate::model::context::course::active::ActiveLesson;
 use crate::model::context::{Context, Navigation};
 use crate::panes::lesson::challenge_page::ChallengePage;
 use crate::widgets::draw::{COPIED_COLUMNS, plain};
 use crate::widgets::list::ListState;
-use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use crate::widgets::prose::Block;
 use epaxos_core::lesson::side_pane::SidePane;
 
@@ -209,7 +208,7 @@ impl Pane for LessonPane {
         match key {
             PaneKey::Go(to) => self.go(to, place, cx),
             PaneKey::Open if self.is_challenge => {}
-            PaneKey::Open => go_on(cx),
+            PaneKey::Open => return Handled::action(CourseAction::Next),
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -227,12 +226,12 @@ impl Pane for LessonPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let row = place.row_at(at, 0).filter(|row| *row < page::list_rows(place))?;
         let lessons = cx.course.lessons.as_mut().filter(|lessons| lessons.listing)?;
         let index = self.scroll.offset + row;
         (index < lessons.rows().len()).then(|| lessons.place = index)?;
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {

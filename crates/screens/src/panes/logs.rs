@@ -27,7 +27,7 @@ use crate::panes::logs::column::{Column, tops};
 use crate::panes::logs::entry::Form;
 use crate::widgets::draw::members;
 use crate::widgets::draw::{draw_lines, instance, welcome};
-use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use epaxos_observe::view::{InstanceView, ReplicaView};
 use epaxos_protocol::terms::attributes::Dependencies;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -89,7 +89,7 @@ impl Pane for LogsPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let above = bounds::rows_above(cx.view(), place.rows(HEADINGS).height);
         let index = (0..cx.replicas()).find(|it| share(place.rows(0), *it, cx).contains(at))?;
         self.chosen = Some(ReplicaId::from_index(index));
@@ -101,7 +101,9 @@ impl Pane for LogsPane {
             *visible(cx, place, rows.height)[index].instances.get(row)?
         };
         cx.selection.select(id);
-        Some(usize::try_from(id.slot).ok()?.wrapping_mul(cx.replicas()) + id.replica.index())
+        Some(Clicked::Item(
+            usize::try_from(id.slot).ok()?.wrapping_mul(cx.replicas()) + id.replica.index(),
+        ))
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {

@@ -18,8 +18,6 @@ use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::{Offer, Thing};
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::submitting::submit;
-use crate::model::actions::submitting::trigger;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Severity};
 use crate::panes::messages::deliverables::{Deliverable, Deliverables};
@@ -27,7 +25,7 @@ use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{
     clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome,
 };
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::conditions::HeldBy;
@@ -110,18 +108,16 @@ impl Pane for MessagesPane {
             PaneKey::Go(to) => self.list.move_by(to.by(place.height(HEADINGS))),
             PaneKey::Open => {
                 if let Some(selected) = self.list.selected() {
-                    trigger(cx, selected.input());
+                    return Handled::action(selected.input());
                 }
             }
-            PaneKey::Drop => self.send_for_message(cx, ScriptCommand::Drop),
-            PaneKey::Duplicate => self.send_for_message(cx, ScriptCommand::Dup),
+            PaneKey::Drop => return self.change_message(cx, ScriptCommand::Drop),
+            PaneKey::Duplicate => return self.change_message(cx, ScriptCommand::Dup),
             PaneKey::Hold => {
                 let selected = self.list.selected_message(cx.view());
                 if let Some(kind) = selected.map(|flight| flight.envelope.message.kind()) {
-                    submit(
-                        cx,
-                        ScriptCommand::Hold(Filter { kind: Some(kind), ..Filter::default() }),
-                    );
+                    let rule = Filter { kind: Some(kind), ..Filter::default() };
+                    return Handled::action(ScriptCommand::Hold(rule));
                 }
             }
             _ => return Handled::Ignored,
@@ -140,10 +136,10 @@ impl Pane for MessagesPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<Clicked> {
         let index = self.list.place.offset + place.row_at(at, HEADINGS)?;
         (index < self.list.rows().len()).then(|| self.list.select(index))?;
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn filter(&self) -> Option<&ListFilter> {
@@ -218,12 +214,20 @@ impl Pane for MessagesPane {
 }
 
 impl MessagesPane {
-    fn send_for_message(&self, cx: &mut Context, command: fn(MessageSelector) -> ScriptCommand) {
+    /// Returns a command for the selected message.
+    fn change_message(
+        &self,
+        cx: &mut Context,
+        command: fn(MessageSelector) -> ScriptCommand,
+    ) -> Handled {
         match self.list.selected() {
-            Some(Deliverable::Message(id)) => submit(cx, command(MessageSelector::Id(id))),
+            Some(Deliverable::Message(id)) => {
+                return Handled::action(command(MessageSelector::Id(id)));
+            }
             Some(Deliverable::Timer(_)) => cx.notify("a timer can only be fired", Severity::Bad),
             None => {}
         }
+        Handled::Done
     }
 }
 

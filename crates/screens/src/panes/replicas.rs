@@ -8,18 +8,18 @@ use crate::cells::area::take_top;
 use crate::cells::glyphs;
 use crate::cells::text::{brief, cell, left, listed, number, whole};
 use crate::command::action::Action;
+use crate::command::action::ScreenAction;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::Thing;
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::typed::open_prompt_at;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed, row_of};
 use crate::widgets::list::ListState;
-use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_observe::view::ReplicaView;
 use epaxos_protocol::terms::id::ReplicaId;
@@ -68,7 +68,7 @@ impl Pane for ReplicasPane {
     fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
             PaneKey::Go(to) => self.list.go(to.by(place.height(HEADINGS)), cx.replicas()),
-            PaneKey::Open => open_prompt_at(cx, self.selected()),
+            PaneKey::Open => return Handled::action(ScreenAction::OpenPromptAt(self.selected())),
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -82,10 +82,10 @@ impl Pane for ReplicasPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let index = self.list.offset + place.row_at(at, HEADINGS)?;
         (index < cx.replicas()).then(|| self.list.selected = index)?;
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {

@@ -31,7 +31,6 @@ use crate::command::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
 use crate::command::offer::Thing;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::submitting::submit;
 use crate::model::context::following::Following;
 use crate::model::context::selection::{FocusedItem, SelectedEvent};
 use crate::model::context::{Context, Navigation};
@@ -40,7 +39,7 @@ use crate::panes::space_time::lanes::Lanes;
 use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
 use crate::widgets::draw::Hold;
 use crate::widgets::draw::framed_view;
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::export::space_time::DiagramPart;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
@@ -203,11 +202,12 @@ impl SpaceTimePane {
 
     /// Delivers the selected message if it is in flight. Otherwise shows the description of the
     /// selected event.
-    fn open(&self, cx: &mut Context) {
+    fn open(&self, cx: &mut Context) -> Handled {
         match self.rows.flight(cx.view()).map(|flight| flight.envelope.id) {
-            Some(id) => submit(cx, ScriptCommand::Deliver(MessageSelector::Id(id))),
+            Some(id) => return Handled::action(PendingInput::Deliver(id)),
             None => cx.navigate(Navigation::EventDetails),
         }
+        Handled::Done
     }
 
     /// Returns the item in a line below the heading, as its index in the list that consists of the
@@ -286,9 +286,9 @@ impl Pane for SpaceTimePane {
     fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
         match command {
             PaneKey::Go(to) => self.go(to, place, cx),
-            PaneKey::Open => self.open(cx),
+            PaneKey::Open => return self.open(cx),
             PaneKey::Drop | PaneKey::Duplicate | PaneKey::Hold => {
-                change_message(command, cx);
+                return change_message(command, cx);
             }
             PaneKey::Cone => self.rows.cone = !self.rows.cone,
             PaneKey::Fold => self.rows.fold(),
@@ -319,12 +319,12 @@ impl Pane for SpaceTimePane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let line = place.row_at(at, HEADINGS)?;
         let index = self.item_at(line, place.height(HEADINGS))?;
         self.rows.select(index);
         self.select_instance(cx);
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
@@ -397,8 +397,8 @@ impl Pane for SpaceTimePane {
 }
 
 /// Drops or duplicates the selected message, or holds all messages of its kind.
-fn change_message(command: PaneKey, cx: &mut Context) {
-    let Some(flight) = cx.selection.flight(cx.view()) else { return };
+fn change_message(command: PaneKey, cx: &Context) -> Handled {
+    let Some(flight) = cx.selection.flight(cx.view()) else { return Handled::Done };
     let message = MessageSelector::Id(flight.envelope.id);
     let command = match command {
         PaneKey::Drop => ScriptCommand::Drop(message),
@@ -408,7 +408,7 @@ fn change_message(command: PaneKey, cx: &mut Context) {
             ScriptCommand::Hold(Filter { kind: Some(kind), ..Filter::default() })
         }
     };
-    submit(cx, command);
+    Handled::action(command)
 }
 
 /// The number of lines above the rows, for the names of the lanes.

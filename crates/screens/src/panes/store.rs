@@ -13,7 +13,7 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Ticked};
 use crate::widgets::draw::{draw_lines, framed};
 use crate::widgets::list::ListState;
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::ReplicaView;
@@ -83,10 +83,10 @@ impl Pane for StorePane {
         matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let index = self.list.offset + place.row_at(at, HEADINGS)?;
         (index < self.keys(cx).len()).then(|| self.list.selected = index)?;
-        Some(index)
+        Some(Clicked::Item(index))
     }
 
     fn filter(&self) -> Option<&ListFilter> {

@@ -16,13 +16,12 @@ use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::Offer;
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::questions::ask;
 use crate::model::context::following::Following;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::panes::trace::list::TraceList;
 use crate::widgets::draw::{Hold, dependencies, draw_lines, framed_view, offers, row_of, welcome};
-use crate::widgets::pane::{Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::explain::question::{About, Question};
 use epaxos_analysis::export::trace::gap;
@@ -76,7 +75,7 @@ impl Pane for TracePane {
                 if let Some(instance) = line.instance() {
                     cx.selection.select_for_answer(Some(instance));
                 }
-                ask(cx, question);
+                return Handled::action(question);
             }
             _ => return Handled::Ignored,
         }
@@ -91,11 +90,11 @@ impl Pane for TracePane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
         let index = self.list.place(cx.view()).offset + place.row_at(at, 0)?;
         let line = self.list.line(cx.view(), index).map(|line| line.n)?;
         self.list.select(cx.view(), index);
-        usize::try_from(line).ok()
+        usize::try_from(line).ok().map(Clicked::Item)
     }
 
     fn navigate(&mut self, to: &Navigation, cx: &mut Context) {

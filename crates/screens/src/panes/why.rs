@@ -2,9 +2,9 @@
 
 use ratatui::Frame;
 
+use crate::command::action::ScreenAction;
 use crate::command::keys::KeyContext;
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::questions::move_in_answer;
 use crate::model::context::Context;
 use crate::widgets::draw::{answer, draw_lines, framed, offers};
 use crate::widgets::pane::{Handled, Pane, Placement};
@@ -22,10 +22,9 @@ impl Pane for WhyPane {
         &["Why"]
     }
 
-    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, _cx: &mut Context) -> Handled {
         let PaneKey::Go(to) = command else { return Handled::Ignored };
-        move_in_answer(cx, to);
-        Handled::Done
+        Handled::action(ScreenAction::MoveInAnswer(to))
     }
 
     fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {

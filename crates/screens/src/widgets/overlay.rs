@@ -12,12 +12,12 @@ use crate::cells::area::{above_prompt, inner, take_top, window};
 use crate::cells::glyphs;
 use crate::cells::text;
 use crate::cells::text::{cell, whole};
+use crate::command::action::{Action, ScreenAction};
 use crate::command::keys::KeyContext;
 use crate::command::offer::{Offer, OfferAction};
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
-use crate::model::actions::questions::move_in_answer;
 use crate::model::context::Context;
 use crate::widgets::draw::{answer, draw_lines, offers, row_of};
 use crate::widgets::overlay::output::CommandOutput;
@@ -77,15 +77,16 @@ impl Overlay {
     }
 
     /// Moves the selection or the visible part.
-    pub(crate) fn go(&mut self, to: Movement, cx: &mut Context) {
+    pub(crate) fn go(&mut self, to: Movement, cx: &Context) -> Option<Action> {
         match self {
             Self::Palette(palette) => palette.go(to),
             Self::Output(output) => {
                 let rows = most_rows(cx.surface.area).height;
                 output.place.scroll(to.by(usize::from(rows)));
             }
-            Self::Why => move_in_answer(cx, to),
+            Self::Why => return Some(ScreenAction::MoveInAnswer(to).into()),
         }
+        None
     }
 
     /// Returns the content as text. The palette has nothing to copy.

@@ -8,6 +8,7 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
 use crate::cells::area::{SizeClass, inner, take_top};
+use crate::command::action::Action;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::TableRow;
 use crate::command::offer::Thing;
@@ -48,9 +49,8 @@ pub trait Pane: Any + DynClone + Send + Sync {
         None
     }
 
-    /// Selects the item at a position. Returns a number that identifies the item, so that a second
-    /// click on it opens it.
-    fn click(&mut self, _at: Position, _place: Placement, _cx: &mut Context) -> Option<usize> {
+    /// Selects the item at a position. Returns `None` if there is none.
+    fn click(&mut self, _at: Position, _place: Placement, _cx: &mut Context) -> Option<Clicked> {
         None
     }
 
@@ -147,7 +147,7 @@ impl Placement {
 }
 
 /// What a pane has done with a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Handled {
     /// It is not a command of this pane.
     Ignored,
@@ -155,6 +155,23 @@ pub enum Handled {
     Done,
     /// The pane has executed it, and must be visible now.
     Shown,
+    /// It stands for these actions, which the app performs in order.
+    Actions(Vec<Action>),
+}
+
+impl Handled {
+    pub(crate) fn action(action: impl Into<Action>) -> Self {
+        Self::Actions(vec![action.into()])
+    }
+}
+
+/// What a click has hit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Clicked {
+    /// The item that the pane has selected. The number identifies it, so that a second click opens it.
+    Item(usize),
+    /// Something that stands for this action, which the app performs.
+    Action(Action),
 }
 
 /// The filter of a list.

@@ -9,13 +9,11 @@ use crate::model::actions::requests::send_request;
 use crate::model::context::Context;
 use crate::model::context::Severity;
 use crate::model::context::observed::Origin;
-use epaxos_core::script::command::MessageSelector;
 use epaxos_core::script::command::ScriptCommand;
-use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_protocol::terms::time::Time;
 
 /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
-/// a branch. Panes need not know which one is displayed.
+/// a branch.
 pub(crate) fn submit(cx: &mut Context, command: ScriptCommand) {
     if !confirm_command(cx, &command) {
         return;
@@ -52,15 +50,4 @@ pub(crate) fn submit(cx: &mut Context, command: ScriptCommand) {
         _ => {}
     }
     send_request(cx, Origin::Live, order_of(cx, command));
-}
-
-/// Delivers a message, or fires a timer.
-pub(crate) fn trigger(cx: &mut Context, input: PendingInput) {
-    submit(
-        cx,
-        match input {
-            PendingInput::Deliver(id) => ScriptCommand::Deliver(MessageSelector::Id(id)),
-            PendingInput::Wake(replica) => ScriptCommand::Wake { replica },
-        },
-    );
 }
