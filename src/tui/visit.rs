@@ -152,15 +152,16 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let state = Some(StateFolder { path: folder.path().to_owned(), saved_runs: 1 });
         let mut options = MonitorOptions { state, ..MonitorOptions::default() };
-        let (visit, mut monitor) =
+        let (visit, monitor) =
             Visit::begin(&mut options, ClusterConfig::new(3), FrontEnd::Terminal);
-        let tree = &mut monitor.context_mut().timeline.run_tree;
+        let mut tree = monitor.context().timeline.run_tree.clone();
         let replica = ReplicaId(0);
         tree.add_step(
             BranchId::MAIN,
             ReplayStep { replica, now: Time(0), input: ReplayInput::Crash, unseen: None },
         );
         tree.record_event(BranchId::MAIN, &ClusterEvent::Throttled { replica, skipped: 9 });
+        let monitor = monitor.with_recording(tree);
         let part = "saved only for its first 1 step, because the monitor skipped the events";
         assert!(visit.save_replaced_run(&monitor).unwrap().contains(part));
         let mut monitor = monitor.with_place(Some("week 3"));

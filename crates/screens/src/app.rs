@@ -24,13 +24,15 @@ use crate::model::actions::following::sync_answer;
 use crate::model::context::RunKind;
 use crate::model::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::model::context::run_kind::Role;
-use crate::model::context::{Context, MonitorSettings, Navigation};
+use crate::model::context::selection::Selection;
+use crate::model::context::{Context, MonitorSettings, Navigation, Severity};
 use crate::model::monitor::Monitor;
 use crate::panes::log::LogPane;
 use crate::screens::Screens;
 use crate::screens::layout::Layout;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::overlay::output::CommandOutput;
+use crate::widgets::pane_context::PaneContext;
 use crate::widgets::prompt::Prompt;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use std::collections::BTreeMap;
@@ -393,8 +395,9 @@ impl App {
         let pane = self.screens.panes.get_mut(list);
         if let Some(filter) = pane.filter_mut() {
             change(&mut filter.line);
-            filter.parse(&mut self.monitor.context);
-            pane.filter_changed(&mut self.monitor.context);
+            let cx = &mut self.monitor.context;
+            cx.feedback.message = filter.parse().map(|remark| (remark, Severity::Plain));
+            pane.filter_changed(&mut PaneContext::new(cx));
         }
     }
 
@@ -417,8 +420,13 @@ impl App {
         self.screens.layout(self.context())
     }
 
-    /// Like [`Self::monitor`], for a test that prepares a state. A front end uses [`Self::call`].
-    pub fn monitor_mut(&mut self) -> &mut Monitor {
-        &mut self.monitor
+    /// Returns the user's settings for changes. The next event shows their effect on the layout.
+    pub fn settings_mut(&mut self) -> &mut MonitorSettings {
+        self.monitor.settings_mut()
+    }
+
+    /// Returns the selection for changes. The panes follow it with the next event.
+    pub fn selection_mut(&mut self) -> &mut Selection {
+        &mut self.monitor.context.selection
     }
 }

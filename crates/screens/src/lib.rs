@@ -68,4 +68,5 @@ pub use self::model::monitor::Monitor;
 pub use self::model::wins::Wins;
 pub use self::plain::PlainMonitor;
 pub use self::screens::key_bindings;
+pub use self::widgets::pane_context::PaneContext;
 pub use self::widgets::prompt::Prompt;

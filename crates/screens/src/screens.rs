@@ -33,6 +33,7 @@ use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::trace::TracePane;
 use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
 use crate::widgets::pane::{Clicked, Handled};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::explain::joined_ballots;
 use epaxos_analysis::export::space_time::DiagramPart;
@@ -268,14 +269,14 @@ impl Screens {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in PaneId::ALL.iter().copied().filter(|id| !layout.order.contains(id)) {
-            self.panes.get_mut(id).sync(layout.place(id, focus), cx);
+            self.panes.get_mut(id).sync(layout.place(id, focus), &mut PaneContext::new(cx));
         }
         // Only the panes of this screen publish their selection.
         (cx.selection.event, cx.selection.input) = (None, None);
         // Only the list of held messages selects one by itself.
         cx.selection.is_input_chosen = true;
         for id in layout.order {
-            self.panes.get_mut(*id).sync(layout.place(*id, focus), cx);
+            self.panes.get_mut(*id).sync(layout.place(*id, focus), &mut PaneContext::new(cx));
         }
         cx.selection.focused = self.panes.get(focus).focused_item(cx);
         sync_questions(cx);
@@ -331,7 +332,8 @@ impl Screens {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in self.candidates(key, cx) {
-            match self.panes.get_mut(id).handle(key, layout.place(id, focus), cx) {
+            let place = layout.place(id, focus);
+            match self.panes.get_mut(id).handle(key, place, &mut PaneContext::new(cx)) {
                 Handled::Ignored => {}
                 Handled::Done => break,
                 Handled::Shown => {
@@ -389,7 +391,7 @@ impl Screens {
     pub(crate) fn click(&mut self, at: Position, cx: &mut Context) -> Option<Clicked> {
         let pane = self.focus_at(at, cx)?;
         let place = self.layout(cx).place(pane, pane);
-        self.panes.get_mut(pane).click(at, place, cx)
+        self.panes.get_mut(pane).click(at, place, &mut PaneContext::new(cx))
     }
 
     /// Focuses the pane at a position, and returns it.
@@ -451,7 +453,7 @@ impl Screens {
             | Navigation::Continue => {}
         }
         for &id in PaneId::ALL {
-            self.panes.get_mut(id).navigate(to, cx);
+            self.panes.get_mut(id).navigate(to, &mut PaneContext::new(cx));
         }
     }
 

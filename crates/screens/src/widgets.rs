@@ -6,5 +6,6 @@ pub mod draw;
 pub(crate) mod list;
 pub mod overlay;
 pub(crate) mod pane;
+pub(crate) mod pane_context;
 pub(crate) mod prompt;
 pub mod prose;

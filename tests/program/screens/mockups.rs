@@ -111,7 +111,7 @@ impl Monitor {
             self.send(ScreenEvent::Reports(vec![report]));
         }
         // The order of the answers varies, so the snapshot excludes the last message.
-        self.app.monitor_mut().context_mut().feedback.message = None;
+        self.app.call(epaxos_screens::Monitor::clear_message);
     }
 
     fn picture(&mut self, width: u16, height: u16) -> String {
@@ -172,7 +172,7 @@ fn space_time() {
         monitor.send(ScreenEvent::Resize(size.0, size.1));
         monitor.run("space_time.script");
         monitor.press("2");
-        monitor.app.monitor_mut().context_mut().settings.ascii = size == SMALL;
+        monitor.app.settings_mut().ascii = size == SMALL;
         compare(&mut monitor, "space_time", size);
         monitor.stop();
     }

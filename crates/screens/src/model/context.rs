@@ -160,11 +160,6 @@ impl Context {
         self.timeline.view()
     }
 
-    /// Like [`Self::view`], for a test of a state that no short run reaches.
-    pub fn view_mut(&mut self) -> &mut View {
-        &mut self.timeline.shown_mut().view
-    }
-
     /// Returns the checks of the displayed cluster.
     pub fn checks(&self) -> &Checks {
         &self.timeline.shown().checks

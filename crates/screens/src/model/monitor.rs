@@ -126,11 +126,6 @@ impl Monitor {
         &self.context
     }
 
-    /// Like [`Self::context`], for a test of a state that no short run reaches.
-    pub fn context_mut(&mut self) -> &mut Context {
-        &mut self.context
-    }
-
     /// Returns the user's settings for changes.
     pub fn settings_mut(&mut self) -> &mut MonitorSettings {
         self.context.feedback.revision += 1;
@@ -140,6 +135,11 @@ impl Monitor {
     /// Shows a message above the prompt.
     pub fn notify(&mut self, text: impl Into<String>, severity: Severity) {
         self.context.notify(text, severity);
+    }
+
+    /// Removes that message.
+    pub fn clear_message(&mut self) {
+        self.context.feedback.clear_message();
     }
 
     /// Shows above all later messages why a file of the run has ended. The error comes unasked, so keys on their

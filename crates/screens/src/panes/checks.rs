@@ -19,6 +19,7 @@ use crate::model::context::{Context, Navigation, Severity, Ticked};
 use crate::widgets::draw::{draw_lines, framed, offers, row_of};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::check::{Property, Violation};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::text::count::counted;
@@ -74,13 +75,13 @@ impl ChecksPane {
     }
 
     /// Goes to the instance of the first violation of the selected property.
-    fn open(&self, cx: &mut Context) {
+    fn open(&self, cx: &mut PaneContext) {
         let first = cx.checks().violations_of(self.selected(cx)).next();
         let violated = first.and_then(|violation| Some((violation.instance?, violation.replica)));
         match violated.or_else(|| Some((cx.failed_test.as_ref()?.instance?, None))) {
             Some((instance, replica)) => {
-                cx.selection.select_for_program(instance);
-                cx.selection.observer = replica;
+                cx.selection_mut().select_for_program(instance);
+                cx.selection_mut().observer = replica;
                 cx.navigate(Navigation::Violation);
             }
             None => cx.notify("no violation of this property has an instance", Severity::Plain),
@@ -97,7 +98,7 @@ impl Pane for ChecksPane {
         &["Checks"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         let area = place.rows(0);
         if !area.is_empty() {
             let rows = area.height - detail_height(area.height);
@@ -105,7 +106,7 @@ impl Pane for ChecksPane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.list.go(to.by(place.height(0)), self.listed(cx).len()),
             PaneKey::Open => self.open(cx),
@@ -118,13 +119,13 @@ impl Pane for ChecksPane {
         matches!(command, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let index = self.list.offset + place.row_at(at, 0)?;
         (index < self.listed(cx).len()).then(|| self.list.selected = index)?;
         Some(Clicked::Item(index))
     }
 
-    fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, cx: &mut PaneContext) {
         if let Navigation::Checks(property) = to {
             self.select(*property, cx);
         }
@@ -138,7 +139,7 @@ impl Pane for ChecksPane {
         Some(&mut self.filter)
     }
 
-    fn filter_changed(&mut self, _cx: &mut Context) {
+    fn filter_changed(&mut self, _cx: &mut PaneContext) {
         self.list = ListState::default();
     }
 

@@ -25,6 +25,7 @@ use crate::panes::clients::list::{Order, TITLES};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, row_of};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::question::{About, Question};
 use epaxos_observe::metrics::series::{Request, RequestKey};
 
@@ -180,7 +181,7 @@ impl Pane for ClientsPane {
         &["Clients"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         if self.switches != cx.timeline.switches {
             self.switches = cx.timeline.switches;
             self.causes.clear();
@@ -192,7 +193,7 @@ impl Pane for ClientsPane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => {
                 let by = to.by(place.height(HEADINGS));
@@ -225,14 +226,14 @@ impl Pane for ClientsPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, _cx: &mut PaneContext) -> Option<Clicked> {
         let index = self.place.offset + place.row_at(at, HEADINGS)?;
         (index < self.rows.len()).then(|| self.place.selected = index)?;
         self.hold();
         Some(Clicked::Item(index))
     }
 
-    fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, _cx: &mut PaneContext) {
         if *to == Navigation::Continue {
             self.release();
         }
@@ -246,7 +247,7 @@ impl Pane for ClientsPane {
         Some(&mut self.filter)
     }
 
-    fn filter_changed(&mut self, _cx: &mut Context) {
+    fn filter_changed(&mut self, _cx: &mut PaneContext) {
         self.release();
     }
 

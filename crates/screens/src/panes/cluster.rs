@@ -41,6 +41,7 @@ use crate::widgets::draw::members;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{framed, legend, offers};
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::network::topology::Topology;
@@ -84,7 +85,7 @@ impl Pane for ClusterPane {
         &["Cluster"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         let topology = &cx.view().conditions.topology;
         if self.places.len() != cx.replicas() || self.topology != *topology {
             self.places = places::of(cx.replicas(), topology.as_deref());
@@ -111,7 +112,7 @@ impl Pane for ClusterPane {
         self.traffic.is_moving()
     }
 
-    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => {
                 self.link = None;
@@ -135,7 +136,7 @@ impl Pane for ClusterPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let map = Map::of(&self.places, place.rows(0), cx);
         let markers = self.markers(&map, cx);
         let clicked = if cx.front_end().is_in_browser() {

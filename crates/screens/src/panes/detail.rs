@@ -16,6 +16,7 @@ use crate::model::context::selection::FocusedItem;
 use crate::widgets::draw::{clock, dependencies, draw_lines, framed, instance, reason, story};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::question::Question;
 use epaxos_analysis::explain::{explain, is_known, joined_ballots, proposal};
 use epaxos_observe::view::InstanceView;
@@ -40,7 +41,7 @@ impl Pane for DetailPane {
         &["Instance"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         let (selected, follow) = (cx.selection.instance, cx.selection.follow);
         // While the selection follows new instances, the user can keep an eye on one part.
         if self.shown != selected && !(self.followed && follow) {
@@ -55,7 +56,7 @@ impl Pane for DetailPane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.place.scroll(to.by(place.height(0))),
             _ => return Handled::Ignored,

@@ -13,6 +13,7 @@ use crate::model::context::selection::{FocusedItem, SelectedEvent};
 use crate::widgets::draw::{clock, draw_lines, framed};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::causality::CausalOrder;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
@@ -42,7 +43,7 @@ impl Pane for EventPane {
         &["Event"]
     }
 
-    fn sync(&mut self, _place: Placement, cx: &mut Context) {
+    fn sync(&mut self, _place: Placement, cx: &mut PaneContext) {
         // Screens without a list of events select none. The description stays where it was.
         if cx.selection.event.is_some() && cx.selection.event != self.event {
             self.event = cx.selection.event;
@@ -50,7 +51,7 @@ impl Pane for EventPane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut PaneContext) -> Handled {
         let PaneKey::Go(to) = command else { return Handled::Ignored };
         self.place.scroll(to.by(place.height(0)));
         Handled::Done

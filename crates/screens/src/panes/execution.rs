@@ -33,6 +33,7 @@ use crate::panes::execution::list::ExecutionList;
 use crate::widgets::draw::dependencies::listed;
 use crate::widgets::draw::{Hold, draw_lines, framed_view, row_of};
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::check::Property;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::{InstanceView, View};
@@ -65,7 +66,7 @@ impl Pane for ExecutionPane {
         &["Execution order"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         let height = place.rows(HEADINGS).height;
         let rows = usize::from(height - footer_height(height));
         self.list.sync(cx.view(), cx.timeline.switches, &cx.selection, rows);
@@ -76,7 +77,7 @@ impl Pane for ExecutionPane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.move_by(to.by(place.height(HEADINGS)), cx),
             PaneKey::Open => cx.navigate(Navigation::InstanceDetails),
@@ -89,12 +90,12 @@ impl Pane for ExecutionPane {
         matches!(command, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let height = place.rows(HEADINGS).height;
         let above = self.rows_above(cx, height - footer_height(height));
         let index = self.list.place.offset + place.row_at(at, HEADINGS + above)?;
         let id = *self.list.listed(cx.view(), index, 1).first()?;
-        cx.selection.select(id);
+        cx.selection_mut().select(id);
         Some(Clicked::Item(index))
     }
 
@@ -106,7 +107,7 @@ impl Pane for ExecutionPane {
         Some(&mut self.list.filter)
     }
 
-    fn filter_changed(&mut self, _cx: &mut Context) {
+    fn filter_changed(&mut self, _cx: &mut PaneContext) {
         self.list.reset();
     }
 
@@ -172,14 +173,14 @@ impl ExecutionPane {
 
     /// Moves in the list, and selects the instance there. At its end, the selection follows new
     /// instances.
-    fn move_by(&mut self, by: isize, cx: &mut Context) {
+    fn move_by(&mut self, by: isize, cx: &mut PaneContext) {
         let length = self.list.len(cx.view());
         self.list.place.go(by, length);
         let index = self.list.place.selected;
         if let Some(id) = self.list.listed(cx.view(), index, 1).first() {
-            cx.selection.select(*id);
+            cx.selection_mut().select(*id);
         }
-        cx.selection.after_move(by, index + 1 == length);
+        cx.selection_mut().after_move(by, index + 1 == length);
     }
 }
 

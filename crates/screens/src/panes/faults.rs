@@ -17,6 +17,7 @@ mod words;
 
 use crate::command::keys::table::TableRow;
 use crate::panes::faults::keys::KEYS;
+use crate::widgets::pane_context::PaneContext;
 
 use std::time::Duration;
 
@@ -74,7 +75,7 @@ impl FaultsPane {
     }
 
     /// Changes the selected link.
-    fn change_link(&self, command: PaneKey, cx: &mut Context) -> Handled {
+    fn change_link(&self, command: PaneKey, cx: &mut PaneContext) -> Handled {
         let Some(link) = self.selected_link() else {
             let sentence = format!("{} has no link to itself", self.link_cell.from);
             cx.notify(sentence, Severity::Bad);
@@ -151,13 +152,13 @@ impl Pane for FaultsPane {
         &["Faults"]
     }
 
-    fn sync(&mut self, _place: Placement, cx: &mut Context) {
+    fn sync(&mut self, _place: Placement, cx: &mut PaneContext) {
         let LinkId { from, to } = self.link_cell;
         let last = cx.last_replica();
         self.link_cell = LinkId { from: from.min(last), to: to.min(last) };
     }
 
-    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.go(to, cx.replicas()),
             PaneKey::Open => cx.navigate(Navigation::Prompt(Some(self.draft(cx)))),
@@ -188,7 +189,7 @@ impl Pane for FaultsPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let row = place.row_at(at, 1)?;
         // The size of the matrix includes its heading.
         let area = place.rows(0);

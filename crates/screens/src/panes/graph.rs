@@ -28,6 +28,7 @@ use crate::widgets::draw::{
     COPIED_COLUMNS, COPIED_ROWS, Hold, draw_lines, framed_view, offers, plain,
 };
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::View;
 use epaxos_observe::view::edges::depends;
@@ -114,14 +115,14 @@ impl Pane for GraphPane {
         &["Dependencies", "Component", "Search for components"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         if !place.area.is_empty() {
             self.state.sync(cx.view(), cx.selection.order_observer(), cx.selection.instance);
         }
         self.diagram.sync(place, cx);
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         let is_picture = self.state.shown == GraphView::Picture;
         match command {
             PaneKey::Go(to) if is_picture => self.diagram.go(to, place, cx),
@@ -136,13 +137,13 @@ impl Pane for GraphPane {
             PaneKey::WalkForward => self.diagram.go(Movement::Right, place, cx),
             PaneKey::WalkBack => self.diagram.go(Movement::Left, place, cx),
             PaneKey::ZoomIn | PaneKey::ZoomOut => {
-                cx.derived.neighbourhood.change_depth(command == PaneKey::ZoomIn);
+                cx.change_graph_depth(command == PaneKey::ZoomIn);
             }
             _ => return Handled::Ignored,
         }
         // The frame offers this as the way back, also for a ring or a table, whose end is not the present.
         if command == PaneKey::Go(Movement::Bottom) {
-            cx.selection.release();
+            cx.selection_mut().release();
         }
         Handled::Done
     }
@@ -163,7 +164,7 @@ impl Pane for GraphPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         (self.state.shown == GraphView::Picture)
             .then(|| self.diagram.click(at, place, cx))?
             .map(Clicked::Item)

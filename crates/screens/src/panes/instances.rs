@@ -20,6 +20,7 @@ use crate::model::context::{Context, Navigation};
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{Hold, draw_lines, framed_view, instance, legend};
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -56,11 +57,11 @@ impl Pane for InstancesPane {
         &["Instances", "Replicas and instances"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         self.keep_in_view(place, cx);
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.go(to, place, cx),
             PaneKey::Open => cx.navigate(Navigation::InstanceDetails),
@@ -77,11 +78,11 @@ impl Pane for InstancesPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let row = place.row_at(at, HEADINGS)?;
         let leader = ReplicaId::from_index(leaders(place, cx).nth(row)?);
         let slot = self.slot_at(at.x, place, cx)?;
-        cx.selection.select(InstanceId::new(leader, slot));
+        cx.selection_mut().select(InstanceId::new(leader, slot));
         Some(Clicked::Item(
             row.saturating_mul(1_000_003).saturating_add(usize::try_from(slot).ok()?),
         ))
@@ -95,7 +96,7 @@ impl Pane for InstancesPane {
         Some(&mut self.filter)
     }
 
-    fn filter_changed(&mut self, cx: &mut Context) {
+    fn filter_changed(&mut self, cx: &mut PaneContext) {
         self.select_match(cx);
     }
 
@@ -180,12 +181,12 @@ impl InstancesPane {
     }
 
     /// Moves the selection. With a filter, it moves from a matching instance to another.
-    fn go(&mut self, to: Movement, place: Placement, cx: &mut Context) {
+    fn go(&mut self, to: Movement, place: Placement, cx: &mut PaneContext) {
         let Some(selected) = cx.selection.instance else { return };
         let page = columns(place, cx);
         if self.filter.is_active() {
             if let Some(id) = self.next_match(cx.view(), selected, to, page) {
-                cx.selection.select(id);
+                cx.selection_mut().select(id);
             }
             return;
         }
@@ -208,8 +209,8 @@ impl InstancesPane {
             Movement::Top => (replica, 0),
             Movement::Bottom => (replica, last),
         };
-        cx.selection.select(InstanceId::new(replica, slot.min(last)));
-        cx.selection.after_move(to.by(1), to == Movement::Bottom);
+        cx.selection_mut().select(InstanceId::new(replica, slot.min(last)));
+        cx.selection_mut().after_move(to.by(1), to == Movement::Bottom);
     }
 
     /// Whether an instance matches the filter.
@@ -229,7 +230,7 @@ impl InstancesPane {
     }
 
     /// Selects the first matching instance, unless the selected one matches.
-    fn select_match(&self, cx: &mut Context) {
+    fn select_match(&self, cx: &mut PaneContext) {
         let matches = |id| self.matches(cx.view(), id);
         if !self.filter.is_active() || cx.selection.instance.is_some_and(matches) {
             return;
@@ -237,7 +238,7 @@ impl InstancesPane {
         let rows = ReplicaId::all(cx.replicas());
         let first = |row| Some(InstanceId::new(row, *self.matching_slots(cx.view(), row).first()?));
         if let Some(id) = rows.filter_map(first).min_by_key(|id| (id.slot, id.replica)) {
-            cx.selection.select(id);
+            cx.selection_mut().select(id);
         }
     }
 

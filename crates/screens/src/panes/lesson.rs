@@ -20,6 +20,7 @@ use crate::panes::lesson::challenge_page::ChallengePage;
 use crate::widgets::draw::{COPIED_COLUMNS, plain};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use crate::widgets::prose::Block;
 use epaxos_core::lesson::side_pane::SidePane;
 
@@ -139,21 +140,17 @@ pub(crate) fn blocks(cx: &Context) -> Vec<Block> {
 
 impl LessonPane {
     /// Moves in the list, or scrolls the text.
-    fn go(&mut self, to: Movement, place: Placement, cx: &mut Context) {
+    fn go(&mut self, to: Movement, place: Placement, cx: &mut PaneContext) {
         let Some(lessons) = &cx.course.lessons else { return };
         let columns = place.rows(0).width.into();
         let by = to.by(match cx.course.shown_challenge() {
             Some(active) => ChallengePage::of(active, cx, columns).text_rows(place.height(0)),
             None => page::of(lessons, cx, columns).scrolling_rows(place.height(0)),
         });
-        match &mut cx.course.lessons {
-            Some(lessons) if lessons.listing => {
-                lessons.place = lessons
-                    .place
-                    .saturating_add_signed(by)
-                    .min(lessons.rows().len().saturating_sub(1));
-            }
-            _ => self.scroll.scroll(by),
+        if lessons.listing {
+            cx.select_lesson(lessons.place.saturating_add_signed(by));
+        } else {
+            self.scroll.scroll(by);
         }
     }
 
@@ -184,7 +181,7 @@ impl Pane for LessonPane {
         &["Lesson"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         self.is_challenge = cx.course.shown_challenge().is_some();
         let area = place.rows(0);
         let Some(lessons) = cx.course.lessons.as_ref().filter(|_lessons| !area.is_empty()) else {
@@ -204,7 +201,7 @@ impl Pane for LessonPane {
         }
     }
 
-    fn handle(&mut self, key: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, key: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match key {
             PaneKey::Go(to) => self.go(to, place, cx),
             PaneKey::Open if self.is_challenge => {}
@@ -218,7 +215,7 @@ impl Pane for LessonPane {
         matches!(key, PaneKey::Go(_) | PaneKey::Open).then_some(true)
     }
 
-    fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, _cx: &mut PaneContext) {
         match to {
             Navigation::TextStart => self.scroll = ListState::default(),
             Navigation::TextEnd => self.scroll.scroll(isize::MAX),
@@ -226,11 +223,11 @@ impl Pane for LessonPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let row = place.row_at(at, 0).filter(|row| *row < page::list_rows(place))?;
-        let lessons = cx.course.lessons.as_mut().filter(|lessons| lessons.listing)?;
+        let lessons = cx.course.lessons.as_ref().filter(|lessons| lessons.listing)?;
         let index = self.scroll.offset + row;
-        (index < lessons.rows().len()).then(|| lessons.place = index)?;
+        (index < lessons.rows().len()).then(|| cx.select_lesson(index))?;
         Some(Clicked::Item(index))
     }
 

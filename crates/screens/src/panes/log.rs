@@ -20,6 +20,7 @@ use crate::model::context::following::Following;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::widgets::draw::{Hold, framed, framed_view, offers};
 use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 
 const CONTEXT: KeyContext = KeyContext::Pane("log");
 
@@ -171,7 +172,7 @@ impl Pane for LogPane {
         &["Debug log"]
     }
 
-    fn handle(&mut self, command: PaneKey, _place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, _cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::LogWidget(key) => self.press(key),
             PaneKey::Go(Movement::Bottom) => self.press(LogKey::Escape),
@@ -180,7 +181,7 @@ impl Pane for LogPane {
         Handled::Done
     }
 
-    fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, _cx: &mut PaneContext) {
         if *to == Navigation::Continue {
             self.press(LogKey::Escape);
         }

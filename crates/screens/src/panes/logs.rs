@@ -28,6 +28,7 @@ use crate::panes::logs::entry::Form;
 use crate::widgets::draw::members;
 use crate::widgets::draw::{draw_lines, instance, welcome};
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::view::{InstanceView, ReplicaView};
 use epaxos_protocol::terms::attributes::Dependencies;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -68,7 +69,7 @@ impl Pane for LogsPane {
         &["Logs"]
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to @ (Movement::Left | Movement::Right)) => {
                 let next = self.replica(cx).index().saturating_add_signed(to.by(1));
@@ -89,7 +90,7 @@ impl Pane for LogsPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let above = bounds::rows_above(cx.view(), place.rows(HEADINGS).height);
         let index = (0..cx.replicas()).find(|it| share(place.rows(0), *it, cx).contains(at))?;
         self.chosen = Some(ReplicaId::from_index(index));
@@ -100,7 +101,7 @@ impl Pane for LogsPane {
             let (row, rows) = (place.row_at(at, HEADINGS + above)?, place.rows(HEADINGS + above));
             *visible(cx, place, rows.height)[index].instances.get(row)?
         };
-        cx.selection.select(id);
+        cx.selection_mut().select(id);
         Some(Clicked::Item(
             usize::try_from(id.slot).ok()?.wrapping_mul(cx.replicas()) + id.replica.index(),
         ))
@@ -182,7 +183,7 @@ impl LogsPane {
     }
 
     /// Moves the selection through the current column. At its end, the selection follows again.
-    fn go(&self, to: Movement, place: Placement, cx: &mut Context) {
+    fn go(&self, to: Movement, place: Placement, cx: &mut PaneContext) {
         let column = Column::of(cx.view().replica(self.replica(cx)));
         let positions = column.positions();
         let Some(last) = positions.clone().next_back() else { return };
@@ -190,8 +191,8 @@ impl LogsPane {
         let by = to.by(place.height(HEADINGS)) as i64;
         let there = here.unwrap_or(positions.end).saturating_add_signed(by);
         if let Some(id) = column.get(there.clamp(positions.start, last)) {
-            cx.selection.select(id);
-            cx.selection.after_move(to.by(1), to == Movement::Bottom);
+            cx.selection_mut().select(id);
+            cx.selection_mut().after_move(to.by(1), to == Movement::Bottom);
         }
     }
 }

@@ -26,6 +26,7 @@ use crate::widgets::draw::{
     clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome,
 };
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::conditions::HeldBy;
@@ -80,7 +81,7 @@ impl Pane for MessagesPane {
         &["Deliverable"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         let is_barred = |id: &ReplicaId| {
             cx.challenge_in_force().is_some_and(|active| !active.is_possible(&format!("wake {id}")))
         };
@@ -92,18 +93,18 @@ impl Pane for MessagesPane {
             PendingInput::Deliver(id) => Deliverable::Message(id),
             PendingInput::Wake(replica) => Deliverable::Timer(replica),
         });
-        cx.selection.is_input_chosen = self.list.follow(next, place.height(HEADINGS));
-        cx.selection.input = self.list.selected().map(Deliverable::input);
+        cx.selection_mut().is_input_chosen = self.list.follow(next, place.height(HEADINGS));
+        cx.selection_mut().input = self.list.selected().map(Deliverable::input);
     }
 
-    fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, cx: &mut PaneContext) {
         if let Navigation::Deliverable(id) = to {
             self.filter = ListFilter::default();
             self.list.choose(cx.view(), Deliverable::Message(*id));
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.list.move_by(to.by(place.height(HEADINGS))),
             PaneKey::Open => {
@@ -136,7 +137,7 @@ impl Pane for MessagesPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, _cx: &mut PaneContext) -> Option<Clicked> {
         let index = self.list.place.offset + place.row_at(at, HEADINGS)?;
         (index < self.list.rows().len()).then(|| self.list.select(index))?;
         Some(Clicked::Item(index))
@@ -150,7 +151,7 @@ impl Pane for MessagesPane {
         Some(&mut self.filter)
     }
 
-    fn filter_changed(&mut self, _cx: &mut Context) {
+    fn filter_changed(&mut self, _cx: &mut PaneContext) {
         self.list.reset();
     }
 
@@ -217,7 +218,7 @@ impl MessagesPane {
     /// Returns a command for the selected message.
     fn change_message(
         &self,
-        cx: &mut Context,
+        cx: &mut PaneContext,
         command: fn(MessageSelector) -> ScriptCommand,
     ) -> Handled {
         match self.list.selected() {

@@ -16,6 +16,7 @@ use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::{COPIED_COLUMNS, clock, draw_lines, framed, plain};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_core::script::topology;
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_observe::text::count::counted;
@@ -35,7 +36,7 @@ impl Pane for MetricsPane {
         &["Metrics"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         let area = place.rows(0);
         if !area.is_empty() {
             let lines = lines(cx, usize::from(area.width)).len();
@@ -43,7 +44,7 @@ impl Pane for MetricsPane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut PaneContext) -> Handled {
         let PaneKey::Go(to) = command else { return Handled::Ignored };
         self.scroll.scroll(to.by(place.height(0)));
         Handled::Done
@@ -204,3 +205,40 @@ const UNITS: [(&str, &[&str]); 8] = [
 
 /// The gap between two tables.
 const GAP: usize = 2;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{MonitorSettings, RunKind, Theme, key_bindings};
+    use epaxos_observe::events::cluster_event::ClusterConfig;
+    use epaxos_observe::metrics::counters::Counters;
+
+    fn with_counters(change: impl FnOnce(&mut Counters)) -> Context {
+        let settings = MonitorSettings::new(Theme::Dark, key_bindings());
+        let mut cx = Context::new(RunKind::default(), ClusterConfig::new(5), settings);
+        change(&mut cx.timeline.shown_mut().view.replicas[0].counters);
+        cx
+    }
+
+    #[test]
+    fn each_counter_has_a_unit() {
+        let cx = with_counters(|own| {
+            [own.proposals, own.aggregated, own.fasts, own.exec_candidates, own.executed] = [1; 5];
+            [own.repeated, own.slows, own.graph_edges, own.blips, own.noops, own.truncated] =
+                [1; 6];
+            [own.snapshots_installed, own.recoveries, own.timers] = [1; 3];
+            [own.dropped, own.duplicated, own.lost, own.skipped] = [1; 4];
+        });
+        let lines = as_text(&cx);
+        for (name, _) in cx.view().total().plain() {
+            let has_row = lines.iter().any(|line| line.split_whitespace().next() == Some(name));
+            assert!(has_row, "{name} has no unit: {lines:#?}");
+        }
+    }
+
+    #[test]
+    fn the_columns_have_room_for_the_largest_counter() {
+        let lines = as_text(&with_counters(|own| own.proposals = 100_000));
+        assert!(lines.iter().any(|line| line.contains(" 100000  100000 ")), "{lines:#?}");
+    }
+}

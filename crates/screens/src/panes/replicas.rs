@@ -20,6 +20,7 @@ use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed, row_of};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_observe::view::ReplicaView;
 use epaxos_protocol::terms::id::ReplicaId;
@@ -57,15 +58,15 @@ impl Pane for ReplicasPane {
         &["Replicas", "Replicas and instances"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         if !place.area.is_empty() {
-            cx.derived.digests.sync(cx.timeline.view(), cx.timeline.switches);
+            cx.update_digests();
         }
         self.list.selected = self.list.selected.min(cx.replicas() - 1);
         self.list.keep_in_view(cx.replicas(), place.height(HEADINGS));
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.list.go(to.by(place.height(HEADINGS)), cx.replicas()),
             PaneKey::Open => return Handled::action(ScreenAction::OpenPromptAt(self.selected())),
@@ -82,13 +83,13 @@ impl Pane for ReplicasPane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let index = self.list.offset + place.row_at(at, HEADINGS)?;
         (index < cx.replicas()).then(|| self.list.selected = index)?;
         Some(Clicked::Item(index))
     }
 
-    fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, _cx: &mut PaneContext) {
         if let Navigation::Link(ClauseLink::Replica(replica)) = to {
             self.list.selected = replica.index();
         }

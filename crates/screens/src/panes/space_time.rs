@@ -40,6 +40,7 @@ use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zo
 use crate::widgets::draw::Hold;
 use crate::widgets::draw::framed_view;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::export::space_time::DiagramPart;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
@@ -168,11 +169,11 @@ impl SpaceTimePane {
 
     /// Selects the instance of the selected event. The instance follows new ones while the diagram
     /// does.
-    fn select_instance(&self, cx: &mut Context) {
+    fn select_instance(&self, cx: &mut PaneContext) {
         if let Some(instance) = self.event_instance(cx.view()) {
-            cx.selection.select(instance);
+            cx.selection_mut().select(instance);
         }
-        cx.selection.set_following(self.rows.follow);
+        cx.selection_mut().set_following(self.rows.follow);
     }
 
     /// Discards the rows if the displayed cluster is another one than before.
@@ -184,7 +185,7 @@ impl SpaceTimePane {
     }
 
     /// Moves up and down among events, left and right among lanes.
-    fn go(&mut self, to: Movement, place: Placement, cx: &mut Context) {
+    fn go(&mut self, to: Movement, place: Placement, cx: &mut PaneContext) {
         match to {
             Movement::Left | Movement::Right => {
                 return self.rows.go_to_lane(to.by(1), cx.replicas());
@@ -202,7 +203,7 @@ impl SpaceTimePane {
 
     /// Delivers the selected message if it is in flight. Otherwise shows the description of the
     /// selected event.
-    fn open(&self, cx: &mut Context) -> Handled {
+    fn open(&self, cx: &mut PaneContext) -> Handled {
         match self.rows.flight(cx.view()).map(|flight| flight.envelope.id) {
             Some(id) => return Handled::action(PendingInput::Deliver(id)),
             None => cx.navigate(Navigation::EventDetails),
@@ -269,7 +270,7 @@ impl Pane for SpaceTimePane {
         &["Space-time"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         self.follow_switches(cx);
         if self.presenting != cx.settings.presenting {
             self.presenting = cx.settings.presenting;
@@ -278,12 +279,13 @@ impl Pane for SpaceTimePane {
         let zoom = if place.size == SizeClass::Large { Zoom::Two } else { Zoom::One };
         let zoom = if self.presenting { zoom.larger() } else { zoom };
         self.rows.sync(cx.view(), place.height(HEADINGS), zoom);
-        cx.selection.event = self.selected_event();
+        cx.selection_mut().event = self.selected_event();
         let held = self.rows.flight(cx.view()).filter(|flight| flight.held.is_some());
-        cx.selection.input = held.map(|flight| PendingInput::Deliver(flight.envelope.id));
+        let input = held.map(|flight| PendingInput::Deliver(flight.envelope.id));
+        cx.selection_mut().input = input;
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.go(to, place, cx),
             PaneKey::Open => return self.open(cx),
@@ -319,7 +321,7 @@ impl Pane for SpaceTimePane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let line = place.row_at(at, HEADINGS)?;
         let index = self.item_at(line, place.height(HEADINGS))?;
         self.rows.select(index);
@@ -327,7 +329,7 @@ impl Pane for SpaceTimePane {
         Some(Clicked::Item(index))
     }
 
-    fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, cx: &mut PaneContext) {
         match to {
             Navigation::Event(entry) => {
                 // The event can be newer than the rows.
@@ -358,7 +360,7 @@ impl Pane for SpaceTimePane {
         Some(&mut self.filter)
     }
 
-    fn filter_changed(&mut self, _cx: &mut Context) {
+    fn filter_changed(&mut self, _cx: &mut PaneContext) {
         self.rows.set_query(self.filter.query().clone());
     }
 

@@ -14,6 +14,7 @@ use crate::model::context::{Context, Ticked};
 use crate::widgets::draw::{draw_lines, framed};
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::ReplicaView;
@@ -62,9 +63,9 @@ impl Pane for StorePane {
         &["Stores"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         if !place.area.is_empty() {
-            cx.derived.digests.sync(cx.timeline.view(), cx.timeline.switches);
+            cx.update_digests();
         }
         self.find_matches(cx);
         let rows = place.height(HEADINGS);
@@ -73,7 +74,7 @@ impl Pane for StorePane {
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         let PaneKey::Go(to) = command else { return Handled::Ignored };
         self.list.go(to.by(place.height(HEADINGS)), self.keys(cx).len());
         Handled::Done
@@ -83,7 +84,7 @@ impl Pane for StorePane {
         matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let index = self.list.offset + place.row_at(at, HEADINGS)?;
         (index < self.keys(cx).len()).then(|| self.list.selected = index)?;
         Some(Clicked::Item(index))
@@ -97,7 +98,7 @@ impl Pane for StorePane {
         Some(&mut self.filter)
     }
 
-    fn filter_changed(&mut self, cx: &mut Context) {
+    fn filter_changed(&mut self, cx: &mut PaneContext) {
         self.matched_at = None;
         self.find_matches(cx);
     }

@@ -22,6 +22,7 @@ use crate::model::context::{Context, Navigation};
 use crate::panes::trace::list::TraceList;
 use crate::widgets::draw::{Hold, dependencies, draw_lines, framed_view, offers, row_of, welcome};
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::explain::question::{About, Question};
 use epaxos_analysis::export::trace::gap;
@@ -58,22 +59,20 @@ impl Pane for TracePane {
         &["Trace"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
-        if cx.trace_filter != *self.list.filter.query() {
-            cx.trace_filter = self.list.filter.query().clone();
-        }
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
+        cx.set_trace_filter(self.list.filter.query());
         self.list.scan(cx.view(), cx.timeline.switches);
         self.list.keep_in_view(cx.view(), place.height(0));
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => self.list.move_by(cx.view(), to.by(place.height(0))),
             PaneKey::Open => {
                 let Some(line) = self.list.selected(cx.view()) else { return Handled::Ignored };
                 let question = Question::new(subject(line));
                 if let Some(instance) = line.instance() {
-                    cx.selection.select_for_answer(Some(instance));
+                    cx.selection_mut().select_for_answer(Some(instance));
                 }
                 return Handled::action(question);
             }
@@ -90,14 +89,14 @@ impl Pane for TracePane {
         }
     }
 
-    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<Clicked> {
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let index = self.list.place(cx.view()).offset + place.row_at(at, 0)?;
         let line = self.list.line(cx.view(), index).map(|line| line.n)?;
         self.list.select(cx.view(), index);
         usize::try_from(line).ok().map(Clicked::Item)
     }
 
-    fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+    fn navigate(&mut self, to: &Navigation, cx: &mut PaneContext) {
         match to {
             Navigation::Event(entry) | Navigation::Link(ClauseLink::Entry(entry)) => {
                 self.list.scan(cx.view(), cx.timeline.switches);
@@ -116,7 +115,7 @@ impl Pane for TracePane {
         Some(&mut self.list.filter)
     }
 
-    fn filter_changed(&mut self, _cx: &mut Context) {
+    fn filter_changed(&mut self, _cx: &mut PaneContext) {
         self.list.reset();
     }
 

@@ -8,6 +8,7 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
 use crate::widgets::draw::{answer, draw_lines, framed, offers};
 use crate::widgets::pane::{Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
 
 /// The pane. It has no own state, because the window with the answer shows the same question.
 #[derive(Clone, Copy, Debug, Default)]
@@ -22,7 +23,7 @@ impl Pane for WhyPane {
         &["Why"]
     }
 
-    fn handle(&mut self, command: PaneKey, _place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, command: PaneKey, _place: Placement, _cx: &mut PaneContext) -> Handled {
         let PaneKey::Go(to) = command else { return Handled::Ignored };
         Handled::action(ScreenAction::MoveInAnswer(to))
     }

@@ -1,5 +1,6 @@
 //! The interface of a pane. A pane owns its state, its keys, its filter and its picture. What several
-//! panes show lies in the [`Context`], so no pane needs to know another one.
+//! panes show lies in the [`Context`], so no pane needs to know another one. A pane only reads the run, and
+//! returns what the user asks of it as an [`Action`].
 
 use std::any::Any;
 
@@ -14,7 +15,8 @@ use crate::command::keys::table::TableRow;
 use crate::command::offer::Thing;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::selection::FocusedItem;
-use crate::model::context::{Context, Navigation, Severity, Ticked};
+use crate::model::context::{Context, Navigation, Ticked};
+use crate::widgets::pane_context::PaneContext;
 use crate::widgets::prompt::Prompt;
 use epaxos_observe::network::query::Query;
 
@@ -37,10 +39,10 @@ pub trait Pane: Any + DynClone + Send + Sync {
 
     /// Follows the displayed cluster and the size of the pane, and publishes the selection. Cheap if
     /// nothing has changed.
-    fn sync(&mut self, _place: Placement, _cx: &mut Context) {}
+    fn sync(&mut self, _place: Placement, _cx: &mut PaneContext) {}
 
     /// Executes a command, if it is one of this pane.
-    fn handle(&mut self, _command: PaneKey, _place: Placement, _cx: &mut Context) -> Handled {
+    fn handle(&mut self, _command: PaneKey, _place: Placement, _cx: &mut PaneContext) -> Handled {
         Handled::Ignored
     }
 
@@ -50,12 +52,17 @@ pub trait Pane: Any + DynClone + Send + Sync {
     }
 
     /// Selects the item at a position. Returns `None` if there is none.
-    fn click(&mut self, _at: Position, _place: Placement, _cx: &mut Context) -> Option<Clicked> {
+    fn click(
+        &mut self,
+        _at: Position,
+        _place: Placement,
+        _cx: &mut PaneContext,
+    ) -> Option<Clicked> {
         None
     }
 
     /// Follows a request to show something else, if it concerns this pane.
-    fn navigate(&mut self, _to: &Navigation, _cx: &mut Context) {}
+    fn navigate(&mut self, _to: &Navigation, _cx: &mut PaneContext) {}
 
     /// Returns the filter, if the pane is a list with one.
     fn filter(&self) -> Option<&ListFilter> {
@@ -68,7 +75,7 @@ pub trait Pane: Any + DynClone + Send + Sync {
     }
 
     /// Applies a changed filter.
-    fn filter_changed(&mut self, _cx: &mut Context) {}
+    fn filter_changed(&mut self, _cx: &mut PaneContext) {}
 
     /// Returns the items that the pane selects, for commands that name none.
     fn focused_item(&self, _cx: &Context) -> FocusedItem {
@@ -198,12 +205,12 @@ impl ListFilter {
         !self.query.is_empty()
     }
 
-    /// Parses the text again after a change. Tells the user which terms are searched as text because
+    /// Parses the text again after a change. Returns a remark about the terms that are searched as text because
     /// they are invalid.
-    pub(crate) fn parse(&mut self, cx: &mut Context) {
+    pub(crate) fn parse(&mut self) -> Option<String> {
         self.query = Query::parse(self.line.text());
-        cx.feedback.message = Query::advice(self.line.text())
-            .map(|advice| (format!("{advice}; the filter uses it as text"), Severity::Plain));
+        Query::advice(self.line.text())
+            .map(|advice| format!("{advice}; the filter uses it as text"))
     }
 
     /// Returns the title of the list, followed by the filter.

@@ -10,7 +10,7 @@ use super::user::User;
 
 fn visitor(size: (u16, u16)) -> User {
     let mut user = User::conflict(size);
-    user.cx().settings = MonitorSettings::in_browser(Theme::Dark, key_bindings());
+    *user.app.settings_mut() = MonitorSettings::in_browser(Theme::Dark, key_bindings());
     user
 }
 
@@ -84,7 +84,7 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
     let mut user = visitor((120, 40));
     for text in ["The first text.", "The second text."] {
         let lesson = Lesson::parse(&format!("# Mine\n\nAbout.\n\n## Step\n\n{text}\n")).unwrap();
-        user.cx().settings.own_lessons = vec![("mine".to_owned(), lesson)];
+        user.app.settings_mut().own_lessons = vec![("mine".to_owned(), lesson)];
         enter(&mut user, "learn mine");
         assert!(screen(&user).contains(text), "{}", screen(&user));
     }
@@ -100,7 +100,7 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
 fn messages_stand_still_on_request() {
     for reduces in [false, true] {
         let mut user = visitor((120, 40));
-        user.cx().settings.reduces_motion = reduces;
+        user.app.settings_mut().reduces_motion = reduces;
         user.wait(10);
         enter(&mut user, "put z 1");
         assert_eq!(user.app.is_moving(), !reduces);

@@ -225,7 +225,7 @@ fn a_recording_with_a_rule_off_says_so_and_stops_at_its_violation() {
 fn lessons_keep_their_numbers_and_lead_to_their_challenges() {
     let mut user = User::new(LARGE);
     let text = CHALLENGES[0].text.replace("Four deliveries\n", "Mine\n");
-    user.cx().settings.add_challenge("Week-1".to_owned(), Challenge::parse(&text).unwrap());
+    user.app.settings_mut().add_challenge("Week-1".to_owned(), Challenge::parse(&text).unwrap());
     enter(&mut user, "learn 2");
     assert_shows(&user, "Lesson 2");
     user.press(&["n"; 10].join(" "));
@@ -303,7 +303,7 @@ fn an_own_last_move_in_the_solution_is_no_win() {
 #[test]
 fn a_released_win_without_its_moves_is_named_when_handing_in() {
     let mut user = User::new(LARGE);
-    let progress = &mut user.cx().settings.lessons;
+    let progress = &mut user.app.settings_mut().lessons;
     progress.entry("Challenge: Two orders".to_owned()).or_default().score = Some(6);
     enter(&mut user, "hand in");
     assert_shows(&user, "Win these again, since their moves were not stored: Two orders");

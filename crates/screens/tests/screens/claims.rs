@@ -197,7 +197,7 @@ fn scaled_enter_does_what_the_preview_announces() {
                 continue;
             }
             let keys = [":", "Down :", "Down Down Up :", "G :"][run.random.usize(..4)];
-            run.user.cx().feedback.message = None;
+            run.user.clear_message();
             run.user.press(keys);
             if let Some(expected) = announced(&run.user) {
                 let before = run.user.view().log.len();

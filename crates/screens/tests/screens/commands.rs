@@ -231,7 +231,7 @@ fn custom_key_bindings_work_and_appear_in_hints() {
                 always F2 palette\nnormal none go-left\nprompt Ctrl-G back";
     // Left is available for `step` when `go-left` moves to another key.
     let file = format!("{file}\nnormal h go-left").replace("normal none go-left\n", "");
-    user.cx().settings.keys = key_bindings().with_file(&file).expect("a file of keys");
+    user.app.settings_mut().keys = key_bindings().with_file(&file).expect("a file of keys");
     let before = user.cluster.view().log.len();
     user.press("x Left n");
     assert_eq!(user.cluster.view().log.len(), before + 2, "n has no binding");
@@ -317,7 +317,7 @@ fn a_picture_is_saved_with_or_without_a_file_name() {
 fn a_picture_contains_the_whole_screen() {
     for theme in Theme::ALL {
         let mut user = User::with(ScriptedCluster::after(&["put '<&\">' 漢字", "settle"]), LARGE);
-        user.cx().settings.theme = theme;
+        user.app.settings_mut().theme = theme;
         user.press("5");
         let buffer = picture::of(&user.app);
         assert_eq!(buffer, user.buffer());

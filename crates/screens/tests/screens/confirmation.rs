@@ -88,9 +88,9 @@ fn question(user: &User) -> Option<String> {
 /// Repeats an input until it has an effect. Returns the questions on the way.
 fn questions(kind: RunKind, has_agreed: bool, way: &str, input: Input) -> Vec<String> {
     let mut user = User::with(ScriptedCluster::after(&["put x 0", "settle"]), LARGE);
-    user.cx().kind = kind;
-    user.cx().settings.starts_clusters = true;
-    user.cx().settings.front_end = FrontEnd::Terminal;
+    user.reopen_as(kind);
+    user.app.settings_mut().starts_clusters = true;
+    user.app.settings_mut().front_end = FrontEnd::Terminal;
     if has_agreed {
         Input::Line("loss 0").give(&mut user, false);
         Input::Line("loss 0").give(&mut user, true);

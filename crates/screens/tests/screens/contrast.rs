@@ -36,7 +36,7 @@ fn contrast(cell: &Cell, (text, background): (u32, u32)) -> f64 {
 
 fn check(user: &mut User, keys: &str) {
     for theme in Theme::ALL {
-        user.cx().settings.theme = theme;
+        user.app.settings_mut().theme = theme;
         let terminals = match theme {
             Theme::Light => LIGHT.to_vec(),
             Theme::Mono => [&DARK[..], &LIGHT].concat(),

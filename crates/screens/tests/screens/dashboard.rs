@@ -128,10 +128,10 @@ fn a_rare_path_has_a_bar_with_colours_and_without() {
     let run = ["delay 1ms", "burst 100", "settle", "put x 1", "put x 2 @R4", "settle"];
     let mut user = after(ClusterConfig::new(5), &run, SMALL);
     assert_eq!(Dashboard::of(&user).commands.paths(0), [15, 1, 0]);
-    user.cx().settings.theme = Theme::Mono;
+    user.app.settings_mut().theme = Theme::Mono;
     assert_shows(&user, &["s slow", "0 sss "]);
-    user.cx().settings.theme = Theme::Dark;
-    user.cx().settings.ascii = true;
+    user.app.settings_mut().theme = Theme::Dark;
+    user.app.settings_mut().ascii = true;
     assert_shows(&user, &["# fast 99% s slow", "0 sss "]);
 }
 
@@ -206,7 +206,7 @@ fn a_branch_continues_the_charts_without_the_load() {
     assert_shows(&viewer.user, &["▲ crash R1 ▲ restart R1"]);
     viewer.enter("switch alt1");
     // The sentence about the branch takes a row from the charts.
-    viewer.user.cx().feedback.message = None;
+    viewer.user.clear_message();
     viewer.user.send(ScreenEvent::Frame);
     assert_eq!(viewer.user.find("▲ cut"), cut);
 }
@@ -257,7 +257,7 @@ fn a_clock_that_is_set_ahead_does_not_stop_the_axis() {
 fn attached_replicas_share_one_axis_whenever_their_processes_began() {
     let cluster = ScriptedCluster::after(&["delay 1ms", "put x 1", "settle"]);
     let mut user = after(ClusterConfig::new(5), &[], SMALL);
-    user.cx().kind = RunKind::Attached;
+    user.reopen_as(RunKind::Attached);
     user.tick(0);
     user.tick(4);
     for entry in cluster.view().log.iter() {
@@ -331,7 +331,7 @@ fn the_last_frame_of_an_idle_axis_says_that_it_waits() {
 fn a_page_of_any_tiny_size_draws_the_dashboard() {
     let run = ["delay 1ms", "burst 4 conflict=100", "sleep 3s", "crash R1"];
     let mut user = after(ClusterConfig::new(5), &run, SMALL);
-    user.cx().settings.front_end = epaxos_screens::FrontEnd::Page;
+    user.app.settings_mut().front_end = epaxos_screens::FrontEnd::Page;
     for width in (0..14).chain([30]) {
         for height in (0..14).chain([20, 35]) {
             user.resize(width, height);

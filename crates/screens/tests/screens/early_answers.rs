@@ -12,7 +12,7 @@ use crate::user::{User, key};
 /// Enters a line at an attached monitor. Returns the reports of the cluster, which have not arrived yet.
 fn submit(line: &str) -> (User, Vec<Report>) {
     let mut user = User::new(LARGE);
-    user.cx().kind = RunKind::Attached;
+    user.reopen_as(RunKind::Attached);
     user.app.set_mode(Mode::Prompt);
     user.type_in(line);
     let effects = user.app.update(ScreenEvent::Key(key("Enter")));

@@ -30,7 +30,7 @@ fn the_monitor_says_that_it_shows_a_part_and_does_not_go_back() {
         Report::Event(ClusterEvent::Step(step.into()))
     });
     let mut user = User::new(LARGE);
-    user.model().show_screen(Screen::Store);
+    user.app.call(|monitor| monitor.show_screen(Screen::Store));
     user.send(ScreenEvent::Reports(shown.collect()));
     let text = user.text();
     assert!(text.contains("a part: 2 keys, 3 left out") && !text.contains('≠'), "{text}");

@@ -175,9 +175,9 @@ fn tables_shorten_dependencies_on_truncated_instances() {
     let mut cluster = ScriptedCluster::with_config(config);
     cluster.run(&["put x 1 @R1", "settle", "pause", "put z 1 @R2", "put y 1 @R0", "put y 2 @R0"]);
     let mut user = open(cluster, (200, 60));
-    user.cx().selection.follow = false;
+    user.app.selection_mut().follow = false;
     for (row, slot, deps) in [(0, 1, "{R0.0} +truncated"), (2, 0, "{} +truncated")] {
-        user.cx().selection.instance = Some(InstanceId::new(ReplicaId(row), slot));
+        user.app.selection_mut().instance = Some(InstanceId::new(ReplicaId(row), slot));
         user.press("+");
         let screen = user.text();
         assert!(screen.contains(deps) && !screen.contains("R1.0}"), "{screen}");

@@ -233,8 +233,8 @@ fn an_observer_shows_a_dependency_that_it_does_not_know() {
 fn without_colours_and_unicode_the_picture_has_lines_outlines_and_phases() {
     let mut user = picture_of(five_concurrent_writes());
     run(&mut user, &["get x @R1"]);
-    user.cx().settings.ascii = true;
-    user.cx().settings.theme = Theme::Mono;
+    user.app.settings_mut().ascii = true;
+    user.app.settings_mut().theme = Theme::Mono;
     let text = pane(&user);
     assert!(text.is_ascii() && !text.contains('?'), "{text}");
     for part in ["R0.0 put x 0", "R1.1 P get x", "->", "<-", "cycle of 5", ":"] {

@@ -37,7 +37,7 @@ fn scaled_the_graph_and_the_logs_agree_with_the_trace() {
             if let Some(id) = run.user.app.context().selection.instance
                 && run.user.text().contains("┊ waiting")
             {
-                run.user.cx().selection.select(id);
+                run.user.app.selection_mut().select(id);
             }
             if let Some(drawn) = DrawnGraph::of(&run.user) {
                 let graph = TracedGraph::of(&run, &logs);
@@ -56,7 +56,7 @@ fn scaled_the_graph_and_the_logs_agree_with_the_trace() {
 fn look_around(run: &mut RandomRun, logs: &[TracedLog]) {
     let RandomRun { user, random, .. } = run;
     let observer = user.view().ids().nth(random.usize(..4 * logs.len()));
-    let selection = &mut user.cx().selection;
+    let selection = user.app.selection_mut();
     selection.observer = observer;
     let log = &logs[random.usize(..logs.len())];
     let previous = log.previous.iter().flat_map(|it| it.instances.keys());

@@ -20,7 +20,7 @@ fn after(replicas: usize, script: &str, size: (u16, u16)) -> User {
 }
 
 fn select(user: &mut User, id: InstanceId) -> DrawnGraph {
-    user.cx().selection.select(id);
+    user.app.selection_mut().select(id);
     user.tick(0);
     DrawnGraph::of(user).expect("a visible graph")
 }
@@ -56,7 +56,7 @@ fn an_edge_to_an_earlier_instance_of_a_row_is_dashed_and_explained() {
     let drawn = DrawnGraph::of(&user).unwrap();
     assert_eq!(drawn.arrows, [(id("R1.0"), false), (id("R1.1"), true)].into());
     assert!(drawn.rows[0].contains("dashed: an indirect dependency"), "{}", user.text());
-    user.cx().settings.ascii = true;
+    user.app.settings_mut().ascii = true;
     assert!(pane(&user, PaneId::Graph).concat().contains("...."), "{}", user.text());
 }
 

@@ -112,7 +112,7 @@ fn filter_break_and_hold_know_a_link() {
 fn a_click_chooses_the_leader_and_leaves_the_keys_at_the_prompt() {
     for (size, place) in [(SMALL, "at R1"), (LARGE, "at R1"), (LARGE, "R1  │")] {
         let mut viewer = Viewer::new(5, size, &["put x 1"]);
-        viewer.user.cx().settings.front_end = FrontEnd::Terminal;
+        viewer.user.app.settings_mut().front_end = FrontEnd::Terminal;
         viewer.watch(3);
         let (column, row) = viewer.user.find(place).unwrap();
         viewer.click(column, row);

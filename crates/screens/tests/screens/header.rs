@@ -52,7 +52,7 @@ fn replicas_that_are_down_have_names_if_these_fit() {
 fn a_data_folder_is_shown_except_in_a_branch() {
     for width in [80, 120] {
         let mut user = User::conflict((width, 40));
-        user.cx().kind = RunKind::Own(Hosting { has_data: true, ..Hosting::default() });
+        user.reopen_as(RunKind::Own(Hosting { has_data: true, ..Hosting::default() }));
         assert!(header(&user).contains("ON DISK"), "{}", header(&user));
         crate::times::command(&mut user, "branch other");
         assert!(!header(&user).contains("ON DISK"), "{}", header(&user));

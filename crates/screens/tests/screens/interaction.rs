@@ -408,7 +408,7 @@ proptest! {
         ascii in any::<bool>(),
     ) {
         let mut user = User::with(ScriptedCluster::new(replicas), (100, 30));
-        user.cx().settings.ascii = ascii;
+        user.app.settings_mut().ascii = ascii;
         for action in actions {
             match action {
                 Input::Keys(keys) => user.press(&keys),

@@ -145,7 +145,7 @@ fn a_held_view_says_that_its_instance_is_truncated_and_stays() {
     let mut cluster = ScriptedCluster::with_config(config);
     cluster.run(&["burst 9", "settle"]);
     let mut user = User::with(cluster, LARGE);
-    user.cx().selection.select("R0.0".parse().unwrap());
+    user.app.selection_mut().select("R0.0".parse().unwrap());
     user.meanwhile(&["burst 27", "settle"]);
     assert_shows(
         &user,

@@ -44,11 +44,11 @@ fn an_unknown_keyboard_layout_is_explained_once() {
     assert!(!user.text().contains("Latin letters"));
     user.press("ส");
     assert!(user.text().contains("switch the keyboard to Latin letters"), "{}", user.text());
-    user.cx().feedback.message = None;
+    user.clear_message();
     user.press("ส");
     assert!(!user.text().contains("Latin letters"));
     // Some terminals report the Latin letter of a key.
-    user.cx().settings.keyboard.learn('ส', 'q');
+    user.app.settings_mut().keyboard.learn('ส', 'q');
     user.press("ส");
     assert!(matches!(user.effects[..], [UiEffect::Quit]), "{:?}", user.effects);
 }

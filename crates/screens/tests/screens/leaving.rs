@@ -14,8 +14,8 @@ use crate::user::User;
 fn quitting_asks_only_if_a_bookmark_would_be_lost() {
     for (cluster, asks) in [(RunKind::default(), false), (RunKind::Attached, true)] {
         let mut user = User::conflict(LARGE);
-        user.cx().settings.saves_runs = true;
-        user.cx().kind = cluster;
+        user.app.settings_mut().saves_runs = true;
+        user.reopen_as(cluster);
         user.press("i");
         user.type_in("bookmark here");
         user.press("Enter Esc q");
@@ -25,7 +25,7 @@ fn quitting_asks_only_if_a_bookmark_would_be_lost() {
 
 fn attached(lines: &[&str]) -> User {
     let mut user = User::with(ScriptedCluster::after(lines), LARGE);
-    user.cx().kind = RunKind::Attached;
+    user.reopen_as(RunKind::Attached);
     user
 }
 
@@ -40,7 +40,7 @@ const QUESTION: &str = "affects all clients of this cluster; repeat it to go ahe
 
 fn attached_person() -> User {
     let mut user = attached(&[]);
-    user.cx().settings.front_end = FrontEnd::Terminal;
+    user.app.settings_mut().front_end = FrontEnd::Terminal;
     user
 }
 

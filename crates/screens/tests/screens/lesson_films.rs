@@ -83,7 +83,7 @@ fn a_step_pauses_goes_on_step_by_step_and_plays_again_without_a_branch() {
 #[test]
 fn enter_only_finishes_a_step_and_a_command_acts_on_its_result() {
     let mut viewer = begin(SMALL);
-    viewer.user.cx().settings.front_end = FrontEnd::Terminal;
+    viewer.user.app.settings_mut().front_end = FrontEnd::Terminal;
     viewer.press("Enter");
     assert_eq!((page(&viewer), steps(&viewer), is_playing(&viewer)), (1, 6, false));
     viewer.press("Enter");
@@ -95,7 +95,7 @@ fn enter_only_finishes_a_step_and_a_command_acts_on_its_result() {
 #[test]
 fn reduced_motion_shows_the_result_at_once() {
     let mut viewer = Viewer::new(5, LARGE, &[]);
-    viewer.user.cx().settings.reduces_motion = true;
+    viewer.user.app.settings_mut().reduces_motion = true;
     viewer.enter("learn 3");
     assert_eq!((steps(&viewer), viewer.user.app.is_moving()), (2, false));
 }

@@ -171,7 +171,7 @@ fn lessons_are_chosen_from_a_list_and_resumed() {
 fn scaled_lessons_are_readable_on_a_small_screen() {
     for (index, source) in sample(BUILT_IN.iter().enumerate()) {
         let mut user = open(Some(index), SMALL);
-        user.cx().settings.ascii = true;
+        user.app.settings_mut().ascii = true;
         while let Some(step) = user.app.context().lesson().and_then(|it| it.step()).cloned() {
             if let Some(question) = &step.question {
                 user.press("a");
@@ -219,7 +219,10 @@ fn side_panes(user: &User) -> Vec<PaneId> {
 /// Opens a lesson of a user, with the progress that the state folder has for it.
 fn open_text(text: &str, progress: Option<LessonProgress>, size: (u16, u16)) -> User {
     let (mut user, lesson) = (User::new(size), Lesson::parse(text).expect(text));
-    user.cx().settings.lessons.extend(progress.map(|progress| (lesson.title.clone(), progress)));
+    user.app
+        .settings_mut()
+        .lessons
+        .extend(progress.map(|progress| (lesson.title.clone(), progress)));
     let mine = vec![("mine".to_owned(), lesson)];
     user.reopen(ClusterConfig::new(5), |monitor| monitor.with_lessons(mine, Some(0)));
     user

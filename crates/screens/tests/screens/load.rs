@@ -71,7 +71,7 @@ fn long_a_branch_has_its_own_load() {
 fn a_late_answer_of_the_demo_leaves_that_of_the_user_alone() {
     let mut user = User::new(LARGE);
     user.cluster.run(&["hold instance=R4.0"]);
-    user.model().start_demo();
+    user.app.call(epaxos_screens::Monitor::start_demo);
     user.tick(0);
     user.tick(5);
     assert!(user.text().contains("write z at once"), "{}", user.text());

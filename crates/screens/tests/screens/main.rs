@@ -149,11 +149,11 @@ fn space_time_at_every_zoom_level() {
             space_time::open(ScriptedCluster::after(&["burst 40 conflict=50", "settle"]), size);
         user.press("- - -");
         assert_screen!(format!("space_time_overview_{name}"), user);
-        user.cx().settings.ascii = true;
+        user.app.settings_mut().ascii = true;
         assert_screen!(format!("space_time_overview_ascii_{name}"), user);
         let mut user = space_time::open(space_time::message_outcomes(), size);
-        user.cx().settings.ascii = true;
-        user.cx().settings.theme = Theme::Mono;
+        user.app.settings_mut().ascii = true;
+        user.app.settings_mut().theme = Theme::Mono;
         assert_screen!(format!("space_time_ascii_mono_{name}"), user);
     }
 }
@@ -174,8 +174,8 @@ fn graph_and_execution() {
         assert_screen!(format!("graph_walk_{name}"), user);
         user.press("Tab");
         assert_screen!(format!("graph_lanes_{name}"), user);
-        user.cx().settings.ascii = true;
-        user.cx().settings.theme = Theme::Mono;
+        user.app.settings_mut().ascii = true;
+        user.app.settings_mut().theme = Theme::Mono;
         assert_screen!(format!("graph_ascii_mono_{name}"), user);
     }
 }
@@ -212,7 +212,7 @@ fn overview_after_a_conflict() {
 fn overview_without_unicode_and_in_other_themes() {
     for size in [LARGE, SMALL] {
         let mut user = User::held(size);
-        user.cx().settings.ascii = true;
+        user.app.settings_mut().ascii = true;
         assert!(user.text().is_ascii());
         assert_screen!(format!("overview_ascii_{}x{}", size.0, size.1), user);
     }
@@ -220,7 +220,7 @@ fn overview_without_unicode_and_in_other_themes() {
         [(Theme::Light, "light"), (Theme::Mono, "mono"), (Theme::Contrast, "contrast")]
     {
         let mut user = User::conflict(LARGE);
-        user.cx().settings.theme = theme;
+        user.app.settings_mut().theme = theme;
         assert_screen!(format!("overview_{name}_120x40"), user);
     }
 }
@@ -229,7 +229,7 @@ fn overview_without_unicode_and_in_other_themes() {
 fn the_high_contrast_theme_uses_no_dim_text() {
     for screen in ["1", "2", "3", "4", "5", "6", "7", "8"] {
         let mut user = User::conflict(LARGE);
-        user.cx().settings.theme = Theme::Contrast;
+        user.app.settings_mut().theme = Theme::Contrast;
         user.press(screen);
         let picture = user.picture();
         let (_, styles) = picture.split_once("--- styles ---").expect("the styles follow the text");
@@ -350,12 +350,12 @@ fn faults_without_unicode_and_without_colour() {
     for (size, name) in SIZES {
         let mut user = User::with(faults::faulty_cluster(9), size);
         user.press("7 Right");
-        user.cx().settings.ascii = true;
+        user.app.settings_mut().ascii = true;
         assert!(user.text().is_ascii());
         assert_screen!(format!("faults_ascii_{name}"), user);
         let mut user = User::with(faults::faulty_cluster(5), size);
         user.press("7");
-        user.cx().settings.theme = Theme::Mono;
+        user.app.settings_mut().theme = Theme::Mono;
         assert_screen!(format!("faults_mono_{name}"), user);
     }
 }
@@ -403,7 +403,7 @@ fn a_lesson_with_a_question() {
     }
     let mut user = lessons::open(Some(1), SMALL);
     user.press("b");
-    user.cx().settings.ascii = true;
-    user.cx().settings.theme = Theme::Light;
+    user.app.settings_mut().ascii = true;
+    user.app.settings_mut().theme = Theme::Light;
     assert_screen!("lesson_ascii_light_80x24", user);
 }

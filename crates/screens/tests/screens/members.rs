@@ -112,7 +112,7 @@ fn a_name_that_returns_is_no_disagreement() {
     assert_eq!(user.app.context().selection.instance, Some(id));
     assert_shows(&user, &["×R2.1", "►R2.1", "same decision on 3/3 replicas", "checks ok"]);
     assert_screen!("members_removed_120x40", user);
-    user.cx().settings.ascii = true;
+    user.app.settings_mut().ascii = true;
     assert_shows(&user, &["xR2.1", "cut {} ---"]);
 }
 
@@ -236,8 +236,9 @@ fn a_branch_is_exported_with_its_changes() {
 
 #[test]
 fn what_if_compare_and_search_cross_epochs() {
-    let mut user = after(3, &["put x 1;resize 5;settle;put x 2 @R4;settle"], LARGE);
-    let (original, tree) = (user.view().clone(), &mut user.cx().timeline.run_tree);
+    let user = after(3, &["put x 1;resize 5;settle;put x 2 @R4;settle"], LARGE);
+    let original = user.view().clone();
+    let mut tree = user.app.context().timeline.run_tree.clone();
     for (crashed, epoch) in [(0, "0"), (2, "1")] {
         let crash = StepChange::Crash(Some(ReplicaId(crashed)));
         let (_, changed) = tree.what_if(BranchId::MAIN, 1, &crash, None).unwrap();

@@ -56,7 +56,7 @@ fn screen(seed: u64, way: usize, is_at_prompt: bool) -> User {
     };
     user.app.set_window(None);
     user.cluster.settles = false;
-    user.cx().settings.starts_clusters = true;
+    user.app.settings_mut().starts_clusters = true;
     user.press(WAYS.get(way).or(LESSON_WAYS.get(way.saturating_sub(WAYS.len()))).unwrap());
     if is_at_prompt && user.app.window().is_none() {
         user.press(":");
@@ -341,7 +341,7 @@ fn a_covered_offer_takes_no_click() {
 fn a_click_that_changes_other_processes_asks_first() {
     for label in ["write", "crash"] {
         let mut user = User::new(LARGE);
-        user.cx().kind = RunKind::Attached;
+        user.reopen_as(RunKind::Attached);
         choose(&mut user, label);
         assert!(
             user.view().log.is_empty() && user.text().contains("click again"),
@@ -352,6 +352,6 @@ fn a_click_that_changes_other_processes_asks_first() {
         assert!(!user.view().log.is_empty());
     }
     let mut user = User::conflict(LARGE);
-    user.cx().kind = RunKind::ReadOnly;
+    user.reopen_as(RunKind::ReadOnly);
     assert!(offers(&user.app).iter().all(|it| !["write", "crash", "slower"].contains(&&*it.label)));
 }

@@ -20,15 +20,18 @@ use epaxos_testkit::size::{sample, seeds_from};
 
 fn visitor() -> User {
     let mut user = User::new((80, 20));
-    user.cx().settings = MonitorSettings::in_browser(Theme::Dark, key_bindings());
+    *user.app.settings_mut() = MonitorSettings::in_browser(Theme::Dark, key_bindings());
     user
 }
 
 fn open(link: &str) -> User {
     let mut user = visitor();
-    assert!(user.model().open_linked(&LinkedLesson::of(link).unwrap()));
+    assert!(user.app.call(|monitor| monitor.open_linked(&LinkedLesson::of(link).unwrap())));
     if let Ok(run) = OpenedRun::read("the link", link.as_bytes()) {
-        assert!(run.problems.is_empty() && user.model().follow_run(&run), "{link}");
+        assert!(
+            run.problems.is_empty() && user.app.call(|monitor| monitor.follow_run(&run)),
+            "{link}"
+        );
     }
     user.send(ScreenEvent::Frame);
     user
@@ -124,7 +127,7 @@ fn scaled_the_link_of_a_solved_challenge_is_short_and_is_no_win_of_its_receiver(
 #[test]
 fn a_slower_demo_keeps_each_sentence_longer() {
     let mut user = visitor();
-    user.model().start_demo();
+    user.app.call(epaxos_screens::Monitor::start_demo);
     user.tick(0);
     press(&mut user, "Slower");
     for (second, sentence) in [(9, "Every replica leads"), (11, "write z at once")] {
@@ -167,8 +170,8 @@ fn long_random_controls_work_at_every_size() {
 #[test]
 fn the_demo_shows_at_most_four_words_for_each_second() {
     let mut viewer = Viewer::new(5, (48, 20), &[]);
-    viewer.user.cx().settings.front_end = FrontEnd::Page;
-    viewer.user.model().start_demo();
+    viewer.user.app.settings_mut().front_end = FrontEnd::Page;
+    viewer.user.app.call(epaxos_screens::Monitor::start_demo);
     let mut shown = Vec::new();
     for _ in 0..330 {
         viewer.glance();
@@ -195,7 +198,7 @@ fn the_demo_shows_at_most_four_words_for_each_second() {
 fn a_visitor_who_steps_reads_what_the_next_timer_will_do() {
     let mut viewer =
         Viewer::new(5, (80, 20), &["pause", "put x 1 @R1", "step", "crash R1", "step all"]);
-    viewer.user.cx().settings.front_end = FrontEnd::Page;
+    viewer.user.app.settings_mut().front_end = FrontEnd::Page;
     viewer.glance();
     let narration = texts(&viewer.user, Region::Narration).join(" ");
     assert!(narration.contains(" recovers R1.0 in "), "{narration}");

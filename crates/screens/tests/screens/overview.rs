@@ -131,7 +131,7 @@ fn a_narrow_log_still_counts_the_commands_of_a_batch() {
 #[test]
 fn ascii_gives_each_cell_one_character() {
     let mut user = User::with(ScriptedCluster::after(&["put 日本 値", "settle"]), LARGE);
-    user.cx().settings.ascii = true;
+    user.app.settings_mut().ascii = true;
     assert!(user.buffer().content.iter().all(|cell| cell.symbol().len() == 1));
     assert_eq!(log(&user, 0), [">R0.0 X ????=??"]);
 }
@@ -253,7 +253,7 @@ fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
             (User::with(ScriptedCluster::with_config(config), WIDE), Duration::ZERO);
         user.cluster.settles = false;
         user.press(":");
-        user.model().start_demo();
+        user.app.call(epaxos_screens::Monitor::start_demo);
         play_until(&mut user, &mut now, "write z at once");
         let before = user.view().total();
         assert!(before.fasts > 0, "{}", user.text());

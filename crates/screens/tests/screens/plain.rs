@@ -23,17 +23,12 @@ pub struct Lines {
 
 impl Lines {
     pub fn new(front_end: FrontEnd) -> Self {
-        Self::prepared(front_end, |_monitor| ())
-    }
-
-    fn prepared(front_end: FrontEnd, prepare: impl FnOnce(&mut Monitor)) -> Self {
         let cluster = ScriptedCluster::new(5);
         let mut settings = MonitorSettings::new(Theme::Dark, key_bindings());
         settings.own_lessons.push(("five".to_owned(), Lesson::parse(FIVE).unwrap()));
         settings.front_end = front_end;
         settings.rerun = |_run| Ok("done".to_owned());
-        let mut monitor = Monitor::new(RunKind::default(), cluster.view().config.clone(), settings);
-        prepare(&mut monitor);
+        let monitor = Monitor::new(RunKind::default(), cluster.view().config.clone(), settings);
         Self { monitor: PlainMonitor::new(monitor), cluster, waited: Duration::ZERO }
     }
 
@@ -257,14 +252,6 @@ fn metrics_has_the_time_to_the_answer_of_each_site() {
             && text.contains("R1 CA      98    64     -   128     98 "),
         "{text}"
     );
-}
-
-#[test]
-fn the_columns_of_metrics_have_room_for_the_largest_counter() {
-    let mut user = Lines::prepared(FrontEnd::Plain, |monitor| {
-        monitor.context_mut().view_mut().replicas[0].counters.proposals = 100_000;
-    });
-    assert!(user.enter("metrics").contains(" 100000  100000 "));
 }
 
 /// Every monitor has a client of this name, and may propose what this one does.

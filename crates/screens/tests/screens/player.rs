@@ -196,7 +196,7 @@ fn a_branch_stands_still_after_a_pause_or_a_chosen_delivery() {
 #[test]
 fn a_branch_of_a_script_waits_for_sleep() {
     let mut viewer = Viewer::new(5, LARGE, &["put x 1", "goto #1"]);
-    viewer.user.cx().settings.front_end = FrontEnd::Film;
+    viewer.user.app.settings_mut().front_end = FrontEnd::Film;
     viewer.enter("crash R0");
     viewer.watch(10);
     assert_eq!(viewer.user.view().recovered, 0);

@@ -352,7 +352,7 @@ fn each_form_of_the_graph_has_a_way_back_in_the_past() {
         let mut user = User::conflict(LARGE);
         user.press("p 3");
         user.focus(PaneId::Graph);
-        user.cx().selection.select("R0.0".parse().unwrap());
+        user.app.selection_mut().select("R0.0".parse().unwrap());
         user.press(keys);
         let text = user.text();
         assert!(text.contains(title), "{text}");

@@ -304,7 +304,7 @@ fn an_answer_names_no_keys_while_a_line_has_them() {
 #[test]
 fn the_help_of_a_read_only_monitor_has_no_changes() {
     let mut user = after("");
-    user.cx().kind = RunKind::ReadOnly;
+    user.reopen_as(RunKind::ReadOnly);
     go(&mut user, "help");
     let help = user.app.text_to_copy().unwrap();
     assert!(help.starts_with("why R0.0") && !help.contains("reset"), "{help}");
@@ -314,7 +314,7 @@ fn the_help_of_a_read_only_monitor_has_no_changes() {
 fn a_harmful_command_asks_if_it_began_in_the_panes() {
     for (cluster, line) in [(RunKind::default(), "crash R0"), (RunKind::Attached, "cut R0 R1")] {
         let mut user = after("");
-        user.cx().kind = cluster;
+        user.reopen_as(cluster);
         let is_healthy =
             |user: &User| user.view().replicas[0].up && user.view().conditions.cuts.is_empty();
         user.press("Esc");

@@ -198,7 +198,7 @@ fn the_preview_is_shown_completely() {
 fn the_header_warns_that_strangers_can_connect() {
     for insecure in [false, true] {
         let mut user = User::new((120, 40));
-        user.cx().kind = RunKind::Own(Hosting { insecure, ..Hosting::default() });
+        user.reopen_as(RunKind::Own(Hosting { insecure, ..Hosting::default() }));
         let text = user.text();
         let header = text.lines().next().expect("a header");
         assert_eq!(header.contains("INSECURE"), insecure, "{header}");

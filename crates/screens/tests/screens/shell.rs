@@ -120,7 +120,7 @@ pub fn example_in_help(name: &str) -> Option<String> {
 /// Returns a person at the prompt, whose keys take time.
 pub fn person(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, SMALL);
-    let settings = &mut user.cx().settings;
+    let settings = user.app.settings_mut();
     settings.front_end = FrontEnd::Terminal;
     settings.starts_clusters = true;
     user.wait(0);
@@ -168,7 +168,7 @@ fn outcome(mut user: User) -> String {
     let refusal = refusal(&user);
     user.app.set_mode(Mode::Normal);
     user.clear_line();
-    user.cx().feedback.message = None;
+    user.clear_message();
     user.wait(60_000);
     user.send(ScreenEvent::Frame);
     let cx = user.app.context();
@@ -188,7 +188,7 @@ fn outcome(mut user: User) -> String {
 
 fn before_example(name: &str) -> User {
     let mut user = person(ScriptedCluster::held());
-    let settings = &mut user.cx().settings;
+    let settings = user.app.settings_mut();
     if name == "share" {
         settings.front_end = FrontEnd::Page;
     }
@@ -319,7 +319,7 @@ fn long_a_typed_line_does_what_it_says_and_nothing_else() {
         let is_key = line.len() == 1 && !is_at_prompt;
         let line = if steps || is_key { &format!(":{line}") } else { line };
         let gap = random.u64(..if is_at_prompt { 5_000 } else { 450 });
-        typed.cx().feedback.message = None;
+        typed.clear_message();
         type_line(&mut typed, gap, line);
         if refusal(&typed).is_some_and(|reason| reason.contains("Enter runs it")) {
             typed.press("Enter");

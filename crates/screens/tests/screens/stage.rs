@@ -83,7 +83,7 @@ fn every_size_has_a_box_for_each_replica_the_logs_and_a_sentence() {
             "{}",
             user.text()
         );
-        user.cx().settings.ascii = true;
+        user.app.settings_mut().ascii = true;
         assert!(!picture(&user).contains('?'), "{}", user.text());
     }
 }
@@ -142,8 +142,8 @@ fn a_partition_has_sides_and_no_crosses() {
     assert_card(&user, 0, &["PreAccept ■■□ 2/3"]);
     assert!(user.text().contains("R0 needs 3 votes for put x 1, and can get only 2. Type heal"));
     assert_screen!("stage_partition_100x30", user);
-    user.cx().settings.ascii = true;
-    user.cx().settings.theme = Theme::Light;
+    user.app.settings_mut().ascii = true;
+    user.app.settings_mut().theme = Theme::Light;
     user.resize(80, 24);
     assert_screen!("stage_partition_ascii_light_80x24", user);
     let user = User::with(ScriptedCluster::after(&script), LARGE);

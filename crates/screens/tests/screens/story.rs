@@ -246,10 +246,10 @@ fn long_answers_and_errors_stand_beside_the_story() {
         viewer.enter("get mine");
         viewer.watch(8);
         assert!(viewer.user.text().contains("get mine = 4"), "{}", viewer.user.text());
-        viewer.user.model().notify("wrote counters.csv", Severity::Good);
+        viewer.user.app.call(|monitor| monitor.notify("wrote counters.csv", Severity::Good));
         assert!(viewer.user.text().contains("wrote counters.csv"));
         let error = format!("{}an error of several rows", "x ".repeat(60));
-        viewer.user.model().notify(error, Severity::Bad);
+        viewer.user.app.call(|monitor| monitor.notify(error, Severity::Bad));
         let text = viewer.user.text();
         assert!(text.contains("several rows") && text.contains(": fast path."), "{text}");
     }

@@ -119,7 +119,7 @@ fn after(way: &str) -> User {
 
 #[track_caller]
 fn assert_accepts(mut user: User, line: &str, way: &str) {
-    user.cx().feedback.message = None;
+    user.clear_message();
     go(&mut user, line);
     assert_eq!(refusal(&user), None, "\"{line}\" after {way}\n{}", user.text());
 }
@@ -137,7 +137,7 @@ fn the_command_in_a_message_is_accepted() {
 fn the_sleep_that_a_scripted_branch_suggests_is_accepted() {
     for way in ["put x 1; goto #1; crash R0; run", "put x 1; branch; load 1/s"] {
         let mut user = after("");
-        user.cx().settings.front_end = FrontEnd::Film;
+        user.app.settings_mut().front_end = FrontEnd::Film;
         go(&mut user, way);
         let line = in_message(&user).unwrap_or_else(|| panic!("{way}\n{}", user.text()));
         assert_accepts(user, &line, way);

@@ -17,7 +17,7 @@ use crate::user::User;
 /// A user at the prompt of a monitor that can start clusters.
 fn at_prompt(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, LARGE);
-    user.cx().settings.starts_clusters = true;
+    user.app.settings_mut().starts_clusters = true;
     user.press(":");
     user
 }
@@ -56,7 +56,7 @@ fn a_lesson_leaves_the_cluster_and_its_screen_as_they_were() {
         for line in lines {
             enter(&mut user, line);
         }
-        user.cx().feedback.message = None;
+        user.clear_message();
         let (before, steps) = (user.text(), user.cluster.view().log.len());
         enter(&mut user, "learn 1");
         assert_shows(&user, "step 1 of");
@@ -65,7 +65,7 @@ fn a_lesson_leaves_the_cluster_and_its_screen_as_they_were() {
         enter(&mut user, "crash R4");
         user.press("$");
         assert_shows(&user, "this is your live cluster; 9 returns to the lessons");
-        user.cx().feedback.message = None;
+        user.clear_message();
         assert_eq!((user.text(), user.cluster.view().log.len()), (before, steps), "{lines:?}");
         user.press("9");
         assert_shows(&user, "step 2 of");
@@ -104,7 +104,7 @@ fn learn_lists_the_lessons_and_keeps_the_progress() {
     let settings = user.app.context().settings.clone();
     assert_eq!(settings.theme.name(), "light");
     let mut later = at_prompt(ScriptedCluster::new(5));
-    later.cx().settings.lessons = settings.lessons;
+    later.app.settings_mut().lessons = settings.lessons;
     enter(&mut later, "learn 1");
     assert_shows(&later, "step 2 of");
 }
@@ -112,7 +112,7 @@ fn learn_lists_the_lessons_and_keeps_the_progress() {
 #[test]
 fn a_lesson_works_beside_a_read_only_cluster_and_a_recording() {
     let mut user = at_prompt(ScriptedCluster::conflict());
-    user.cx().kind = RunKind::ReadOnly;
+    user.reopen_as(RunKind::ReadOnly);
     enter(&mut user, "learn 1");
     assert!(!user.text().contains("READ-ONLY"), "{}", user.text());
     user.press("$");
@@ -149,8 +149,8 @@ fn a_monitor_that_begins_with_a_lesson_starts_its_cluster_on_request() {
 fn quitting_in_a_lesson_asks_about_the_cluster() {
     for quit in ["exit", "QUIT"] {
         let mut user = at_prompt(ScriptedCluster::after(&["crash R1"]));
-        user.cx().kind = RunKind::Attached;
-        user.cx().settings.saves_runs = true;
+        user.reopen_as(RunKind::Attached);
+        user.app.settings_mut().saves_runs = true;
         enter(&mut user, "bookmark here");
         enter(&mut user, "learn 1");
         enter(&mut user, quit);
@@ -164,8 +164,8 @@ fn quitting_in_a_lesson_asks_about_the_cluster() {
 #[test]
 fn the_key_that_quits_asks_in_a_lesson_if_replicas_run_elsewhere() {
     let mut user = at_prompt(ScriptedCluster::new(5));
-    user.cx().kind = RunKind::Attached;
-    user.cx().settings.front_end = FrontEnd::Terminal;
+    user.reopen_as(RunKind::Attached);
+    user.app.settings_mut().front_end = FrontEnd::Terminal;
     user.wait(0);
     enter(&mut user, "learn 1");
     user.press("q");
@@ -224,7 +224,7 @@ fn reset_refuses_stored_data_and_other_processes_also_from_a_lesson() {
         (external, RunKind::default(), "other processes"),
     ] {
         let mut user = at_prompt(ScriptedCluster::with_config(config));
-        user.cx().kind = kind;
+        user.reopen_as(kind);
         for before in ["reset", "learn 1"] {
             enter(&mut user, before);
             enter(&mut user, "reset");
@@ -246,7 +246,7 @@ fn reset_asks_before_it_ends_output_files_or_branches() {
         ("branch", false, "reset discards the branches and bookmarks"),
     ] {
         let mut user = at_prompt(ScriptedCluster::conflict());
-        user.cx().kind = RunKind::Own(Hosting { has_outputs, ..Hosting::default() });
+        user.reopen_as(RunKind::Own(Hosting { has_outputs, ..Hosting::default() }));
         for between in [line, "theme dark"] {
             enter(&mut user, between);
             enter(&mut user, "reset");

@@ -54,9 +54,9 @@ fn stepping_back_and_forward_restores_the_screen() {
     user.press("n");
     assert!(user.app.context().timeline.replay.is_none(), "the last step is the live cluster");
     assert!(user.text().contains("this is the live cluster"));
-    user.cx().feedback.message = None;
+    user.clear_message();
     let mut untouched = User::conflict(LARGE);
-    untouched.cx().feedback.message = None;
+    untouched.clear_message();
     assert_eq!(user.text(), untouched.text());
     assert_eq!(live_len(&user), steps);
 }
@@ -484,7 +484,7 @@ proptest! {
             (view.log.len(), known(view), flights, up, view.conditions.clone())
         };
         let screen = |user: &mut User| {
-            user.cx().feedback.message = None;
+            user.clear_message();
             // A longer sentence may take the place of the notice, and only an event lays out the panes again.
             user.app.update(epaxos_screens::ScreenEvent::Resize(LARGE.0, LARGE.1));
             user.text()

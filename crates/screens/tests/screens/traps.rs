@@ -87,7 +87,7 @@ fn every_screen_can_be_read_without_unicode() {
     for size in SIZES {
         for keys in VIEWS {
             let mut user = open(keys, size);
-            user.cx().settings.ascii = true;
+            user.app.settings_mut().ascii = true;
             let text = user.text();
             assert!(text.is_ascii(), "{keys}: {text}");
             assert!(!text.contains('?') || text.matches('?').count() < 8, "{keys}: {text}");
@@ -103,7 +103,7 @@ fn every_screen_can_be_read_without_colour() {
         for keys in VIEWS {
             let coloured = open(keys, size);
             let mut plain = open(keys, size);
-            plain.cx().settings.theme = Theme::Mono;
+            plain.app.settings_mut().theme = Theme::Mono;
             assert_eq!(coloured.text(), plain.text(), "{keys}");
             let buffer = plain.buffer();
             let colours = buffer.content.iter().filter(|cell| {
@@ -122,7 +122,7 @@ fn every_screen_can_be_read_on_a_light_terminal() {
     for size in SIZES {
         for keys in VIEWS {
             let mut user = open(keys, size);
-            user.cx().settings.theme = Theme::Light;
+            user.app.settings_mut().theme = Theme::Light;
             let buffer = user.buffer();
             let light = [Color::White, Color::LightYellow, Color::Yellow, Color::LightCyan];
             let unreadable = buffer

@@ -173,7 +173,10 @@ fn a_sentence_of_any_length_covers_no_view() {
         [PaneId::Logs, PaneId::Trace, PaneId::Graph].map(|pane| rows(viewer, pane).len())
     };
     assert_eq!((heights(&viewer), viewer.user.find(" if R0-").unwrap().1), ([5, 4, 5], 20));
-    viewer.user.model().notify(format!("{}end", "word ".repeat(40)), Severity::Plain);
+    viewer
+        .user
+        .app
+        .call(|monitor| monitor.notify(format!("{}end", "word ".repeat(40)), Severity::Plain));
     viewer.user.send(ScreenEvent::Frame);
     let text = viewer.user.text();
     assert_eq!(heights(&viewer), [5, 4, 4]);

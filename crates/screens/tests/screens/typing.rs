@@ -17,7 +17,7 @@ use crate::{LARGE, SIZES};
 /// A user whose keys take time.
 fn person(cluster: ScriptedCluster) -> User {
     let mut user = User::with(cluster, LARGE);
-    user.cx().settings.front_end = FrontEnd::Terminal;
+    user.app.settings_mut().front_end = FrontEnd::Terminal;
     user.wait(0);
     user
 }
@@ -119,7 +119,7 @@ fn a_harmful_key_counts_only_alone() {
 #[test]
 fn a_harmful_key_asks_first_on_a_cluster_in_other_processes() {
     let mut user = person(ScriptedCluster::conflict());
-    user.cx().kind = RunKind::Attached;
+    user.reopen_as(RunKind::Attached);
     type_at(&mut user, 100, "c");
     assert!(down(&user).is_empty() && user.text().contains("other processes"), "{}", user.text());
     type_at(&mut user, 100, "c");
@@ -191,7 +191,7 @@ fn only_an_answer_from_a_branch_is_called_simulated() {
 #[test]
 fn a_read_only_monitor_offers_no_change() {
     let mut user = User::held(LARGE);
-    user.cx().kind = RunKind::ReadOnly;
+    user.reopen_as(RunKind::ReadOnly);
     for keys in ["1", "2", "7", "1 :"] {
         user.press(keys);
         for refused in ["Space ", "step", "deliver", "drop", "cut", "play", "hold", "wake"] {

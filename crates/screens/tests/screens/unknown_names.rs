@@ -60,9 +60,9 @@ fn in_mode(mode: &str, way: &str) -> User {
         person(if mode == "demo" { ScriptedCluster::new(5) } else { ScriptedCluster::conflict() });
     match mode {
         "recording" => user.open_recording(),
-        "attached" => user.cx().kind = RunKind::Attached,
-        "read-only" => user.cx().kind = RunKind::ReadOnly,
-        "browser" => user.cx().settings.front_end = FrontEnd::Page,
+        "attached" => user.reopen_as(RunKind::Attached),
+        "read-only" => user.reopen_as(RunKind::ReadOnly),
+        "browser" => user.app.settings_mut().front_end = FrontEnd::Page,
         _ => {}
     }
     go(&mut user, way);
@@ -119,7 +119,7 @@ fn check_mode(seed: u64, share: usize) {
     let mut user = in_mode(mode, way);
     for (line, has_form) in lines.into_iter().step_by(share) {
         println!("seed {seed}, {mode}: {line}");
-        user.cx().feedback.message = None;
+        user.clear_message();
         let before = user.app.context().timeline.position();
         user.send(ScreenEvent::Paste(format!("# a comment\n{line}\n")));
         let is_explained = refusal(&user).is_some() || user.app.window().is_some();

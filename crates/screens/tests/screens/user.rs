@@ -1,5 +1,6 @@
 //! A simulated user of the monitor: presses keys, clicks, and reads the screen.
 
+use epaxos_observe::control::request::Report;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::model::context::MonitorSettings;
 use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::screens::{Panes, key_bindings};
-use epaxos_screens::{Context, Monitor, Task};
+use epaxos_screens::{Monitor, Task};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -36,6 +37,8 @@ pub struct User {
     /// The searches and other tasks that a terminal would run on its threads, except exports.
     pub tasks: Vec<Task>,
     size: (u16, u16),
+    /// What the cluster has reported before the user came.
+    first_reports: Vec<Report>,
     /// Whether `send` completes background jobs immediately.
     pub runs_jobs: bool,
 }
@@ -59,8 +62,15 @@ impl User {
             MonitorSettings::new(Theme::Dark, key_bindings()),
         );
         let reports = cluster.take_reports();
-        let mut user =
-            Self { app, cluster, effects: Vec::new(), tasks: Vec::new(), size, runs_jobs: true };
+        let mut user = Self {
+            app,
+            cluster,
+            effects: Vec::new(),
+            tasks: Vec::new(),
+            size,
+            first_reports: reports.clone(),
+            runs_jobs: true,
+        };
         user.send(ScreenEvent::Resize(size.0, size.1));
         user.send(ScreenEvent::Reports(reports));
         user
@@ -84,7 +94,7 @@ impl User {
                     effect => self.effects.push(effect),
                 }
             }
-            while let Some(task) = self.model().take_task() {
+            while let Some(task) = self.app.call(Monitor::take_task) {
                 if task.makes_file() {
                     self.finish(task);
                 } else {
@@ -119,7 +129,27 @@ impl User {
         let run = self.app.context().timeline.run_tree.clone();
         let clock = self.app.context().clock;
         self.reopen(run.config().clone(), |monitor| monitor.with_recording(run));
-        self.cx().clock = clock;
+        clock.into_iter().for_each(|now| self.set_clock(now));
+    }
+
+    /// Starts again with a monitor of another kind, before the user has changed the cluster.
+    pub fn reopen_as(&mut self, kind: RunKind) {
+        let cx = self.app.context();
+        let clock = cx.clock;
+        let mut monitor = Monitor::new(kind, cx.view().config.clone(), cx.settings.clone());
+        monitor.show_screen(self.shown());
+        self.app = App::of(monitor, self.app.mode());
+        self.resize(self.size.0, self.size.1);
+        self.send(ScreenEvent::Reports(self.first_reports.clone()));
+        clock.into_iter().for_each(|now| self.set_clock(now));
+    }
+
+    pub fn set_clock(&mut self, now: Duration) {
+        self.app.call(|monitor| monitor.set_clock(now));
+    }
+
+    pub fn clear_message(&mut self) {
+        self.app.call(Monitor::clear_message);
     }
 
     /// Goes to the position after this many steps of the displayed branch.
@@ -137,16 +167,6 @@ impl User {
             self.app.set_window(window);
             self.app.set_mode(mode);
         }
-    }
-
-    /// Returns the model, to prepare a state. The next event shows it.
-    pub fn model(&mut self) -> &mut Monitor {
-        self.app.monitor_mut()
-    }
-
-    /// Returns the displayed run, for the same purpose.
-    pub fn cx(&mut self) -> &mut Context {
-        self.model().context_mut()
     }
 
     /// Executes commands as another client of the cluster.
@@ -186,8 +206,8 @@ impl User {
 
     /// Lets this many milliseconds pass on the clock of the screen.
     pub fn wait(&mut self, milliseconds: u64) {
-        let clock = self.cx().clock.get_or_insert_default();
-        *clock += Duration::from_millis(milliseconds);
+        let now = self.app.context().clock.unwrap_or_default();
+        self.set_clock(now + Duration::from_millis(milliseconds));
         if self.app.is_moving() {
             self.send(ScreenEvent::Frame);
         }

@@ -119,7 +119,7 @@ impl Viewer {
     }
 
     fn send(&mut self, event: ScreenEvent) {
-        self.user.cx().clock = Some(self.now);
+        self.user.set_clock(self.now);
         for effect in self.user.app.update(event) {
             match effect {
                 UiEffect::Request(request) => self.cluster.request(request),

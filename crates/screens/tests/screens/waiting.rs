@@ -36,7 +36,7 @@ fn troubled(run: Run, random: &mut Rng) -> Viewer {
     let mut viewer = Viewer::new(5, SMALL, lines);
     viewer.watch(1);
     match run {
-        Run::Page => viewer.user.cx().settings.front_end = FrontEnd::Page,
+        Run::Page => viewer.user.app.settings_mut().front_end = FrontEnd::Page,
         Run::Recording => {
             viewer.user.open_recording();
             viewer.end_cluster();
@@ -129,7 +129,7 @@ fn the_announced_replica_recovers_at_the_announced_time() {
 #[test]
 fn the_page_has_the_countdown() {
     let mut viewer = Viewer::new(5, LARGE, &ORPHAN);
-    viewer.user.cx().settings.front_end = FrontEnd::Page;
+    viewer.user.app.settings_mut().front_end = FrontEnd::Page;
     viewer.enter("run");
     viewer.watch_for("R1 timeout 3s", 3);
     assert!(format!("{:?}", Outline::of(&viewer.user.app)).contains("recovers R0.0 in 3s"));
@@ -161,11 +161,20 @@ fn keys_that_are_ahead_of_the_cluster_take_the_same_steps() {
     assert_eq!(hasty.user.text(), patient.user.text());
 }
 
+fn attached_orphan() -> Viewer {
+    let mut viewer = Viewer::new(5, SMALL, &[]);
+    viewer.user.reopen_as(RunKind::Attached);
+    for line in ORPHAN {
+        viewer.enter(line);
+    }
+    viewer
+}
+
 #[test]
 fn scripts_challenges_and_other_processes_fire_no_timer_with_a_step() {
-    let [mut film, mut attached] = [(); 2].map(|()| Viewer::new(5, SMALL, &ORPHAN));
-    film.user.cx().settings.front_end = FrontEnd::Film;
-    attached.user.cx().kind = RunKind::Attached;
+    let mut film = Viewer::new(5, SMALL, &ORPHAN);
+    film.user.app.settings_mut().front_end = FrontEnd::Film;
+    let mut attached = attached_orphan();
     let mut challenge = Viewer::new(5, SMALL, &["learn decide-twice"]);
     for viewer in [&mut film, &mut attached, &mut challenge] {
         viewer.enter("step all");
@@ -193,8 +202,7 @@ fn a_countdown_promises_no_recovery_without_a_majority() {
 
 #[test]
 fn an_attached_monitor_still_leads_to_wake() {
-    let mut viewer = Viewer::new(5, SMALL, &ORPHAN);
-    viewer.user.cx().kind = RunKind::Attached;
+    let mut viewer = attached_orphan();
     viewer.enter("step all");
     viewer.watch_for("Type wake R1 to go on", 0);
     viewer.enter("step");

@@ -23,6 +23,7 @@ use crate::model::context::{Context, Severity};
 use crate::panes::graph::{border, key_frame};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, room_for_remark, welcome};
 use crate::widgets::pane::Placement;
+use crate::widgets::pane_context::PaneContext;
 use epaxos_protocol::terms::command::Key;
 use epaxos_protocol::terms::id::InstanceId;
 
@@ -119,14 +120,14 @@ impl GraphDiagram {
     }
 
     /// Shows the selected component as a ring, or the lanes again.
-    pub(crate) fn open_or_close_ring(&mut self, place: Placement, cx: &mut Context) {
+    pub(crate) fn open_or_close_ring(&mut self, place: Placement, cx: &mut PaneContext) {
         let picture = self.picture(size(place), cx);
         let Some(&PlacedNode { id, component, .. }) = picture.selected_node() else { return };
         if picture.is_ring() {
             self.ring = None;
         } else if component.is_some() {
             self.ring = Some(id);
-            cx.selection.select(id);
+            cx.selection_mut().select(id);
         } else {
             cx.notify(format!("{id} is in no cycle, so it has no ring"), Severity::Plain);
         }
@@ -134,12 +135,12 @@ impl GraphDiagram {
 
     /// Selects another instance: left and right in the order of execution, up and down in the picture.
     /// At the end of the order, the selection follows new instances.
-    pub(crate) fn go(&self, to: Movement, place: Placement, cx: &mut Context) {
+    pub(crate) fn go(&self, to: Movement, place: Placement, cx: &mut PaneContext) {
         let picture = self.picture(size(place), cx);
         let by = to.by(picture.nodes.len());
         if matches!(to, Movement::Up | Movement::Down) && picture.selected.is_some() {
             if let Some(id) = above_or_below(&picture, to == Movement::Down) {
-                cx.selection.select(id);
+                cx.selection_mut().select(id);
             }
             return;
         }
@@ -157,12 +158,17 @@ impl GraphDiagram {
                 }
                 _ => order.id(there),
             };
-        cx.selection.select(id);
-        cx.selection.after_move(by, there == last && !picture.is_ring());
+        cx.selection_mut().select(id);
+        cx.selection_mut().after_move(by, there == last && !picture.is_ring());
     }
 
     /// Selects the node at a position. Returns a number that identifies it.
-    pub(crate) fn click(&self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+    pub(crate) fn click(
+        &self,
+        at: Position,
+        place: Placement,
+        cx: &mut PaneContext,
+    ) -> Option<usize> {
         let area = place.rows(0);
         let cell = point(at.x.into(), at.y.into()) - point(area.x.into(), area.y.into());
         let id = if let Some(lanes) = self.key_lanes(size(place), cx) {
@@ -170,7 +176,7 @@ impl GraphDiagram {
         } else {
             self.picture(size(place), cx).nodes.iter().find(|node| node.area.contains(cell))?.id
         };
-        cx.selection.select(id);
+        cx.selection_mut().select(id);
         Some(
             usize::try_from(id.slot)
                 .ok()?

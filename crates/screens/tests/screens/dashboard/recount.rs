@@ -126,7 +126,7 @@ impl TimedRun {
     }
 
     fn report(&mut self) {
-        self.user.cx().clock = Some(Duration::from_micros(self.now) + self.paused_for);
+        self.user.set_clock(Duration::from_micros(self.now) + self.paused_for);
         let reports = self.cluster.take_events().into_iter().map(Report::Event).collect();
         self.user.app.update(ScreenEvent::Reports(reports));
     }
@@ -553,7 +553,7 @@ fn check_run(seed: u64, rounds: usize) -> (Recount, usize) {
     run.user.go_to(position as u64);
     run.user.send(ScreenEvent::ContinueJob);
     // A long sentence about the step would cover the lower edge.
-    run.user.cx().feedback.message = None;
+    run.user.clear_message();
     check(&run, run.steps[position - 1]);
 
     let stand_in = User::new((80, 24)).app;

@@ -19,6 +19,7 @@ use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL};
+use epaxos_screens::RunKind;
 use epaxos_testkit::size::seeds_from;
 
 /// R1 crashes with an open instance, on which all later writes depend.
@@ -192,7 +193,7 @@ fn the_past_has_its_own_rates_in_every_pane() {
 fn attached(is_excerpt: bool) -> User {
     let cluster = ScriptedCluster::after(&["hold kind=PreAccept", "put x 1", "sleep 5s"]);
     let mut user = after(ClusterConfig::new(5), &[], SMALL);
-    user.cx().view_mut().series.expect_new_clock();
+    user.reopen_as(RunKind::Attached);
     let replica = ReplicaId(0);
     let host = cluster.simulated.host(replica);
     let shown = if is_excerpt {

@@ -1,0 +1,78 @@
+//! All that a pane may change outside itself: what is selected, and what the screen shows.
+
+use std::ops::Deref;
+
+use crate::model::context::selection::Selection;
+use crate::model::context::{Context, Navigation, Severity};
+use epaxos_observe::network::query::Query;
+
+/// The displayed run, as a pane gets it with a key or a click. The pane can read all of the [`Context`]:
+///
+/// ```
+/// fn count(cx: &mut epaxos_screens::PaneContext) -> usize {
+///     cx.timeline.bookmarks.len()
+/// }
+/// ```
+///
+/// To change the run, it must return an action:
+///
+/// ```compile_fail,E0596
+/// fn forget(cx: &mut epaxos_screens::PaneContext) {
+///     cx.timeline.bookmarks.clear();
+/// }
+/// ```
+pub struct PaneContext<'a> {
+    run: &'a mut Context,
+}
+
+impl Deref for PaneContext<'_> {
+    type Target = Context;
+
+    fn deref(&self) -> &Context {
+        self.run
+    }
+}
+
+impl<'a> PaneContext<'a> {
+    pub(crate) fn new(run: &'a mut Context) -> Self {
+        Self { run }
+    }
+
+    pub(crate) fn selection_mut(&mut self) -> &mut Selection {
+        &mut self.run.selection
+    }
+
+    /// Selects a row in the list of lessons.
+    pub(crate) fn select_lesson(&mut self, row: usize) {
+        if let Some(lessons) = &mut self.run.course.lessons {
+            lessons.place = row.min(lessons.rows().len().saturating_sub(1));
+        }
+    }
+
+    /// Tells exports which lines the trace shows.
+    pub(crate) fn set_trace_filter(&mut self, filter: &Query) {
+        if self.run.trace_filter != *filter {
+            self.run.trace_filter = filter.clone();
+        }
+    }
+
+    /// Shows one more or one fewer level of the graph around the selected instance.
+    pub(crate) fn change_graph_depth(&mut self, increase: bool) {
+        self.run.derived.neighbourhood.change_depth(increase);
+    }
+
+    /// Reads the stores again. That takes as long as a frame, so only a visible pane asks for it.
+    pub(crate) fn update_digests(&mut self) {
+        self.run.derived.digests.sync(self.run.timeline.view(), self.run.timeline.switches);
+    }
+
+    /// Shows a message above the prompt.
+    pub(crate) fn notify(&mut self, text: impl Into<String>, severity: Severity) {
+        self.run.notify(text, severity);
+    }
+
+    /// Asks the screen to show something else.
+    pub(crate) fn navigate(&mut self, to: Navigation) {
+        self.run.navigate(to);
+    }
+}
