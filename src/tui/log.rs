@@ -4,9 +4,10 @@ mod turning_points;
 
 use std::sync::Arc;
 
-use ratatui::Frame;
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use ratatui::widgets::Widget;
 use tracing_subscriber::Layer;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::registry::LookupSpan;
@@ -46,7 +47,7 @@ impl ProgramLog for LogWidget {
         self.0.transition(widget_event(key));
     }
 
-    fn render(&self, frame: &mut Frame, area: Rect, theme: Theme) {
+    fn render(&self, buffer: &mut Buffer, area: Rect, theme: Theme) {
         // The widget cannot divide a smaller area.
         if area.width < 20 || area.height < 4 {
             return;
@@ -73,14 +74,13 @@ impl ProgramLog for LogWidget {
             .output_file(false)
             .output_line(false)
             .state(&self.0);
-        frame.render_widget(widget, area);
-        hide_rate(frame, area, theme.dim());
+        widget.render(area, buffer);
+        hide_rate(buffer, area, theme.dim());
     }
 }
 
 /// Removes the rate of log lines, which the widget writes into its frame and which has no use here.
-fn hide_rate(frame: &mut Frame, area: Rect, border: Style) {
-    let buffer = frame.buffer_mut();
+fn hide_rate(buffer: &mut Buffer, area: Rect, border: Style) {
     let cells = || (area.left()..area.right()).map(|x| (x, area.y));
     let Some(start) = cells().find(|at| buffer[*at].symbol() == "[") else { return };
     for at in cells().filter(|at| at.0 >= start.0) {

@@ -29,6 +29,17 @@ fn no_step_depends_on_the_size_of_a_type() {
     }
 }
 
+/// The model also serves a pipe, which has neither cells nor keys.
+#[test]
+fn the_model_of_the_monitor_imports_no_terminal_types() {
+    for (path, text) in sources("crates/screens/src/model") {
+        for (number, line) in code(&text) {
+            let words = ["ratatui", "crate::input", "KeyPress", "Mutex"];
+            assert!(!words.iter().any(|word| line.contains(word)), "{}:{number}", path.display());
+        }
+    }
+}
+
 /// CI selects the long tests by their names, so one with another name would never run.
 #[test]
 fn each_long_test_has_its_prefix() {

@@ -14,15 +14,16 @@ pub(crate) mod typing;
 mod waking;
 
 use crate::app::guard::Guard;
+use crate::cells::area::{inner, window};
 use crate::command::action::Action;
 use crate::command::action::PlayerAction;
 use crate::command::ids::PaneId;
 use crate::command::keys::KeyContext;
 use crate::command::line::Line;
 use crate::command::tab::KnownNames;
+use crate::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::model::actions::following::sync_answer;
 use crate::model::context::RunKind;
-use crate::model::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::model::context::run_kind::Role;
 use crate::model::context::selection::Selection;
 use crate::model::context::{Context, MonitorSettings, Navigation, Severity};
@@ -30,11 +31,13 @@ use crate::model::monitor::Monitor;
 use crate::panes::log::LogPane;
 use crate::screens::Screens;
 use crate::screens::layout::Layout;
+use crate::widgets::draw_context::DrawContext;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::overlay::output::CommandOutput;
 use crate::widgets::pane_context::PaneContext;
 use crate::widgets::prompt::Prompt;
 use epaxos_observe::events::cluster_event::ClusterConfig;
+use ratatui::layout::Rect;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -145,6 +148,16 @@ impl App {
         &self.monitor.context
     }
 
+    /// Returns the displayed run with its surface.
+    pub(crate) fn draw_context(&self) -> DrawContext<'_> {
+        self.screens.draw_context(&self.monitor.context)
+    }
+
+    /// Returns the area of the terminal.
+    pub fn area(&self) -> Rect {
+        self.screens.surface.area
+    }
+
     /// Returns the panes and their arrangement.
     pub fn screens(&self) -> &Screens {
         &self.screens
@@ -216,6 +229,7 @@ impl App {
     /// Replaces the panes and the mode, and returns the previous ones.
     fn show_panes(&mut self, mut screens: Screens, mode: Mode) -> (Screens, Mode) {
         *screens.panes.of_mut::<LogPane>() = self.screens.panes.of::<LogPane>().clone();
+        screens.surface = std::mem::take(&mut self.screens.surface);
         self.overlay = None;
         self.pointer.clicked = None;
         self.guard = Guard::default();
@@ -229,18 +243,19 @@ impl App {
         self.screens.follow_display(&self.monitor.context);
         self.follow_navigation();
         sync_answer(&mut self.monitor.context, matches!(self.overlay, Some(Overlay::Why)));
-        self.monitor.context.surface.key_route = self.key_route();
+        self.screens.surface.key_route = self.key_route();
+        self.monitor.context.window_columns = inner(window(self.area())).width.into();
         self.screens.sync(&mut self.monitor.context);
         // The message depends on what the panes select, and their height on the message.
-        let rows = self.sentence_rows(self.monitor.context.surface.area);
+        let rows = self.sentence_rows(self.area());
         if std::mem::replace(&mut self.screens.sentence_rows, rows) != rows {
             self.screens.sync(&mut self.monitor.context);
         }
         self.monitor.keep_win();
         let is_typing = self.edited_line().is_some_and(|line| !line.text().is_empty());
-        self.monitor.context.surface.is_user_busy = is_typing || self.overlay.is_some();
+        self.monitor.context.is_user_busy = is_typing || self.overlay.is_some();
         if let Some(overlay) = &mut self.overlay {
-            overlay.sync(&self.monitor.context);
+            overlay.sync(&self.screens.draw_context(&self.monitor.context));
         }
     }
 
@@ -397,7 +412,7 @@ impl App {
             change(&mut filter.line);
             let cx = &mut self.monitor.context;
             cx.feedback.message = filter.parse().map(|remark| (remark, Severity::Plain));
-            pane.filter_changed(&mut PaneContext::new(cx));
+            pane.filter_changed(&mut PaneContext::new(cx, &self.screens.surface));
         }
     }
 
@@ -410,7 +425,7 @@ impl App {
     /// Takes the settings, the size and the prompt of the app that has had the screen.
     pub fn take_over_from(&mut self, other: &Self) {
         self.monitor.take_over_from(&other.monitor);
-        self.monitor.context.surface.area = other.context().surface.area;
+        self.screens.surface.area = other.area();
         self.prompt = other.prompt.clone();
         self.settle();
     }

@@ -10,11 +10,11 @@ pub(crate) mod player;
 pub(crate) mod prompt_row;
 pub(crate) mod timeline;
 
+use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Paragraph, Wrap};
-use ratatui::{Frame, Terminal};
 
 use crate::app::App;
 use crate::cells::area::SizeClass;
@@ -22,15 +22,27 @@ use crate::cells::glyphs;
 use crate::command::front_end::FrontEnd;
 use crate::command::offer::Offer;
 use crate::screens::layout::{Layout, MIN_SIZE};
+use crate::widgets::frame::{Drawn, Frame};
 use epaxos_observe::text::count::counted;
 
 /// Draws the whole screen.
-pub fn render(frame: &mut Frame, app: &App) {
+pub fn render(frame: &mut ratatui::Frame, app: &App) {
+    if let Some(cursor) = draw(frame.buffer_mut(), app, false).cursor {
+        frame.set_cursor_position(cursor);
+    }
+}
+
+fn draw(buffer: &mut Buffer, app: &App, wants_shapes: bool) -> Drawn {
+    let mut frame = Frame::new(buffer, wants_shapes);
+    render_parts(&mut frame, app);
+    frame.finish()
+}
+
+fn render_parts(frame: &mut Frame, app: &App) {
     let area = frame.area();
-    let cx = &app.monitor.context;
+    let cx = &app.draw_context();
     // A front end may have changed the message since the last event.
     let layout = app.screens.layout_with_message(area, app.sentence_rows(area), cx);
-    cx.surface.offers.take();
     if layout.size == SizeClass::None {
         too_small(frame, area, cx.front_end());
     } else {
@@ -54,7 +66,7 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
     prompt_row::render(frame, layout.prompt, app);
     // Only the player and the key bar work beside a window that has the focus.
     if app.focused_window().is_some() {
-        app.monitor.context.surface.offers.take();
+        frame.cover_offers(frame.area());
     }
     player::render_controls(frame, layout.timeline, app);
     if !layout.hints.is_empty() {
@@ -63,23 +75,24 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
         hints::render_hints(frame, layout.prompt, app);
     }
     if let Some(overlay) = &app.overlay {
-        overlay.render(frame, frame.area(), &app.monitor.context);
+        overlay.render(frame, frame.area(), &app.draw_context());
     }
 }
 
 /// Draws the whole screen into memory.
-pub(crate) fn to_buffer(app: &App) -> Buffer {
-    let area = app.monitor.context.surface.area;
+pub(crate) fn to_buffer(app: &App, wants_shapes: bool) -> (Buffer, Drawn) {
+    let area = app.area();
     let backend = TestBackend::new(area.width, area.height);
     let mut terminal = Terminal::new(backend).expect("a buffer never fails");
-    terminal.draw(|frame| render(frame, app)).expect("a buffer never fails");
-    terminal.backend().buffer().clone()
+    let mut drawn = Drawn::default();
+    let draw = |frame: &mut ratatui::Frame| drawn = draw(frame.buffer_mut(), app, wants_shapes);
+    terminal.draw(draw).expect("a buffer never fails");
+    (terminal.backend().buffer().clone(), drawn)
 }
 
 /// Returns all offers on the screen, in the order of drawing. This takes as long as a frame.
 pub fn offers(app: &App) -> Vec<Offer> {
-    to_buffer(app);
-    app.monitor.context.surface.offers.take()
+    draw(&mut Buffer::empty(app.area()), app, false).offers
 }
 
 /// Returns the offer at a position.

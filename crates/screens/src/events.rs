@@ -196,7 +196,7 @@ fn process(app: &mut App, event: ScreenEvent) {
             keys::release_due(app);
         }
         ScreenEvent::Resize(width, height) => {
-            app.monitor.context.surface.area = Rect::new(0, 0, width, height);
+            app.screens.surface.area = Rect::new(0, 0, width, height);
         }
         ScreenEvent::Execute(command) => app.execute(command),
         ScreenEvent::Reports(_)

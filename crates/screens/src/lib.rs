@@ -35,6 +35,7 @@
 // What the user can say: each `command` has a row in a table, and may have keys. `input` has the keys themselves.
 pub mod command;
 pub mod input;
+mod key_route;
 
 // The `model` has the runs, and performs actions on them. For a screen reader or a pipe, `plain` prints it.
 pub mod model;

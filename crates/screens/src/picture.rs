@@ -12,20 +12,21 @@ use unicode_width::UnicodeWidthStr;
 use crate::app::App;
 use crate::cells::theme::{Theme, fixed_color};
 use crate::chrome::to_buffer;
+use crate::command::offer::Offer;
 use epaxos_analysis::export::html::escape;
 
 /// Draws the screen into a buffer.
 pub fn of(app: &App) -> Buffer {
-    to_buffer(app)
+    to_buffer(app, false).0
 }
 
 /// Like [`of`], but leaves the links, the messages and the edges out of the cells. Returns them as a list of
-/// shapes for SVG, each with its CSS.
-pub fn with_shapes(app: &App) -> (Buffer, impl serde::Serialize + use<>) {
-    let (cells, shapes) = app.monitor.context.surface.shapes.collect(|| to_buffer(app));
-    let styled =
-        shapes.into_iter().map(|shape| (css(shape.style, app.monitor.context.theme()), shape));
-    (cells, styled.collect::<Vec<_>>())
+/// shapes for SVG, each with its CSS, and then the offers in the cells.
+pub fn with_shapes(app: &App) -> (Buffer, impl serde::Serialize + use<>, Vec<Offer>) {
+    let (cells, drawn) = to_buffer(app, true);
+    let theme = app.context().theme();
+    let styled = drawn.shapes.into_iter().map(|shape| (css(shape.style, theme), shape));
+    (cells, styled.collect::<Vec<_>>(), drawn.offers)
 }
 
 /// Returns the screen as plain text: one line per row, without trailing spaces.

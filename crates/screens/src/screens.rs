@@ -8,7 +8,6 @@ mod titles;
 
 use std::collections::BTreeMap;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Clear;
 
@@ -32,6 +31,8 @@ use crate::panes::space_time::SpaceTimePane;
 use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::trace::TracePane;
 use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
+use crate::widgets::draw_context::{DrawContext, Surface};
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::answer::ClauseLink;
@@ -59,6 +60,7 @@ pub struct Screens {
     jump_list: Vec<JumpOrigin>,
     /// The rows of the message above the prompt.
     pub(crate) sentence_rows: u16,
+    pub(crate) surface: Surface,
 }
 
 /// A copy of what the user can change in the screens with a key.
@@ -114,9 +116,13 @@ impl Screens {
         self.shown == Screen::Lesson && cx.course.shown_challenge().is_some()
     }
 
+    pub(crate) fn draw_context<'a>(&'a self, cx: &'a Context) -> DrawContext<'a> {
+        DrawContext::new(cx, &self.surface)
+    }
+
     /// Returns the layout of the terminal.
     pub fn layout(&self, cx: &Context) -> Layout {
-        self.layout_of(cx.surface.area, cx)
+        self.layout_of(self.surface.area, cx)
     }
 
     /// Returns the layout for an area of another size.
@@ -127,7 +133,7 @@ impl Screens {
     /// Returns the layout for a message of this many rows.
     pub(crate) fn layout_with_message(&self, area: Rect, message: u16, cx: &Context) -> Layout {
         let is_recovered = |id| joined_ballots(cx.view(), id).iter().any(Option::is_some);
-        let height = &|width| lesson::height_needed(width, cx);
+        let height = &|width| lesson::height_needed(width, &self.draw_context(cx));
         let needs = LessonNeeds {
             panes: lesson::side_panes(cx),
             height,
@@ -269,14 +275,18 @@ impl Screens {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in PaneId::ALL.iter().copied().filter(|id| !layout.order.contains(id)) {
-            self.panes.get_mut(id).sync(layout.place(id, focus), &mut PaneContext::new(cx));
+            self.panes
+                .get_mut(id)
+                .sync(layout.place(id, focus), &mut PaneContext::new(cx, &self.surface));
         }
         // Only the panes of this screen publish their selection.
         (cx.selection.event, cx.selection.input) = (None, None);
         // Only the list of held messages selects one by itself.
         cx.selection.is_input_chosen = true;
         for id in layout.order {
-            self.panes.get_mut(*id).sync(layout.place(*id, focus), &mut PaneContext::new(cx));
+            self.panes
+                .get_mut(*id)
+                .sync(layout.place(*id, focus), &mut PaneContext::new(cx, &self.surface));
         }
         cx.selection.focused = self.panes.get(focus).focused_item(cx);
         sync_questions(cx);
@@ -333,7 +343,11 @@ impl Screens {
         let focus = self.focus_in(&layout, cx);
         for id in self.candidates(key, cx) {
             let place = layout.place(id, focus);
-            match self.panes.get_mut(id).handle(key, place, &mut PaneContext::new(cx)) {
+            match self.panes.get_mut(id).handle(
+                key,
+                place,
+                &mut PaneContext::new(cx, &self.surface),
+            ) {
                 Handled::Ignored => {}
                 Handled::Done => break,
                 Handled::Shown => {
@@ -391,7 +405,7 @@ impl Screens {
     pub(crate) fn click(&mut self, at: Position, cx: &mut Context) -> Option<Clicked> {
         let pane = self.focus_at(at, cx)?;
         let place = self.layout(cx).place(pane, pane);
-        self.panes.get_mut(pane).click(at, place, &mut PaneContext::new(cx))
+        self.panes.get_mut(pane).click(at, place, &mut PaneContext::new(cx, &self.surface))
     }
 
     /// Focuses the pane at a position, and returns it.
@@ -436,6 +450,7 @@ impl Screens {
             Navigation::NewCluster => {
                 let before = std::mem::take(self);
                 *self.panes.of_mut::<LogPane>() = before.panes.of::<LogPane>().clone();
+                self.surface = before.surface;
                 self.show(Screen::Lesson, PaneId::Lesson);
             }
             Navigation::Screen(screen) => {
@@ -453,7 +468,7 @@ impl Screens {
             | Navigation::Continue => {}
         }
         for &id in PaneId::ALL {
-            self.panes.get_mut(id).navigate(to, &mut PaneContext::new(cx));
+            self.panes.get_mut(id).navigate(to, &mut PaneContext::new(cx, &self.surface));
         }
     }
 
@@ -526,7 +541,7 @@ impl Screens {
 
     /// Returns the selected item of the focused pane as text, or the whole pane if it has no items.
     pub(crate) fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        self.panes.get(self.focused(cx)).text_to_copy(cx)
+        self.panes.get(self.focused(cx)).text_to_copy(&self.draw_context(cx))
     }
 
     /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
@@ -535,7 +550,7 @@ impl Screens {
         frame: &mut Frame,
         layout: &Layout,
         keys_elsewhere: bool,
-        cx: &Context,
+        cx: &DrawContext,
     ) {
         let focus = self.focus_in(layout, cx);
         for (id, area) in layout.panes.iter().filter(|(_, area)| !area.is_empty()) {

@@ -3,6 +3,8 @@
 //! The trait in `pane` is what all panes have in common.
 
 pub mod draw;
+pub(crate) mod draw_context;
+pub(crate) mod frame;
 pub(crate) mod list;
 pub mod overlay;
 pub(crate) mod pane;

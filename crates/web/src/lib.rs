@@ -109,9 +109,9 @@ impl Page {
         if self.drawn.replace(version) == Some(version) {
             return None;
         }
-        let (cells, shapes) = picture::with_shapes(app);
+        let (cells, shapes, offers) = picture::with_shapes(app);
         let parts = self.screen.draw(cells, app);
-        let words = Words::of(app);
+        let words = Words::of(app, offers);
         let changed = (self.words.as_ref() != Some(&words)).then(|| words.describe());
         self.words = Some(words);
         let is_stage = app.context().settings.presenting;

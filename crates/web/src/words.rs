@@ -17,10 +17,9 @@ pub(crate) struct Words {
 }
 
 impl Words {
-    /// Returns those of an app that was just drawn.
-    pub(crate) fn of(app: &App) -> Self {
-        let (outline, in_panes) = Outline::of(app);
-        Self { outline, in_panes, theme: app.context().theme() }
+    /// Returns those of an app, whose panes have drawn these offers.
+    pub(crate) fn of(app: &App, in_panes: Vec<Offer>) -> Self {
+        Self { outline: Outline::of(app), in_panes, theme: app.context().theme() }
     }
 
     /// Returns the offer of a button, unless the screen has withdrawn it.

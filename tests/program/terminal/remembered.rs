@@ -14,7 +14,7 @@ use epaxos_screens::{Monitor, Theme};
 use epaxos_tui::tui::clusters::ClusterLink;
 use epaxos_tui::tui::state_folder::StateFolder;
 use epaxos_tui::tui::{MonitorOptions, show};
-use ratatui::Frame;
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use serde_json::Value;
 
@@ -193,7 +193,7 @@ fn panicking_monitor() {
     impl ProgramLog for Broken {
         fn press(&self, _key: LogKey) {}
 
-        fn render(&self, _frame: &mut Frame, _area: Rect, _theme: Theme) {
+        fn render(&self, _buffer: &mut Buffer, _area: Rect, _theme: Theme) {
             panic!("a fault of the program")
         }
     }

@@ -56,7 +56,9 @@ impl App {
             Action::Edit(key) => edit(self, key)?,
             Action::Pane(key) => {
                 let actions = match (key, &mut self.overlay) {
-                    (PaneKey::Go(to), Some(overlay)) => Vec::from_iter(overlay.go(to, cx)),
+                    (PaneKey::Go(to), Some(overlay)) => {
+                        Vec::from_iter(overlay.go(to, &self.screens.draw_context(cx)))
+                    }
                     _ => self.screens.handle(key, cx),
                 };
                 actions.into_iter().try_for_each(|action| self.perform(action))?;
@@ -185,7 +187,8 @@ fn show_screen(app: &mut App, screen: Screen) {
         set_presenting(cx, false);
     }
     if let Some(way_back) = cx.way_back.filter(|_kind| leaves_lesson) {
-        let home = cx.offer(Action::NOW, format!("returns to {}", way_back.name()));
+        let label = format!("returns to {}", way_back.name());
+        let home = app.screens.draw_context(cx).offer(Action::NOW, label);
         cx.notify(format!("this is the cluster of the lesson; {}", home.text()), Severity::Plain);
     }
 }

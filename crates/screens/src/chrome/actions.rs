@@ -7,7 +7,7 @@ use crate::widgets::draw::things;
 /// Returns what the empty prompt suggests to try next.
 pub(super) fn next_steps(app: &App) -> Vec<Offer> {
     if app.is_at_empty_prompt() && of_selection(app).is_none() {
-        things::next_steps(&app.monitor.context)
+        things::next_steps(&app.draw_context())
     } else {
         Vec::new()
     }
@@ -15,7 +15,7 @@ pub(super) fn next_steps(app: &App) -> Vec<Offer> {
 
 /// Returns the name of what the focused pane has selected, and its offers.
 pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
-    let cx = &app.monitor.context;
+    let cx = &app.draw_context();
     let is_shown = app.mode == Mode::Normal || app.pointer.has_pointed && app.is_at_empty_prompt();
     if !is_shown || app.overlay.is_some() || cx.is_read_only() {
         return None;

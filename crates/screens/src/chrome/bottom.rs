@@ -1,7 +1,6 @@
 //! The last message: the answer to a command, an error, or else a remark about the selection. The
 //! narration and the write errors have their own rows above it, so none hides another.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
@@ -16,6 +15,7 @@ use crate::command::pane_key::EditKey;
 use crate::model::context::Severity;
 use crate::model::context::showing::Showing;
 use crate::widgets::draw::{draw_lines, offers, reason, situation};
+use crate::widgets::frame::Frame;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::prompt::Prompt;
 use crate::widgets::prose::{Block, BlockKind, Piece, UNWRAPPED};
@@ -121,7 +121,7 @@ fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
 /// Returns the answers before the last message, for a web page. A screen reader does not repeat an item.
 pub(crate) fn earlier_block(app: &App) -> Option<Block> {
     let (sentence, _) = message(app).unwrap_or_default();
-    let words = earlier(app, &sentence, app.monitor.context.surface.area.width.into())?;
+    let words = earlier(app, &sentence, app.area().width.into())?;
     Some(Block::new(BlockKind::Item, [Piece::Text(words, app.monitor.context.theme().dim())]))
 }
 
@@ -133,8 +133,7 @@ const EARLIER_ANSWER_MAX: usize = 40;
 
 /// Returns the last message, for a web page.
 pub(crate) fn block(app: &App) -> Option<Block> {
-    let (sentence, style) =
-        message(app).or_else(|| remark(app, app.monitor.context.surface.area, 1))?;
+    let (sentence, style) = message(app).or_else(|| remark(app, app.area(), 1))?;
     Some(
         Block::paragraph(text::cut(&sentence, UNWRAPPED), style)
             .with_offers(offers_in_messages(app)),
@@ -185,7 +184,7 @@ fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style
 
 /// Returns the offers that messages make in their words.
 fn offers_in_messages(app: &App) -> Vec<Offer> {
-    let cx = &app.monitor.context;
+    let cx = &app.draw_context();
     let stop = cx.is_replaying().then(|| cx.offer(EditKey::Back, "stops it"));
     let lessons = cx.offer(CourseAction::Return, "returns to the lessons");
     stop.into_iter().chain([lessons]).chain(situation::offer(cx)).collect()

@@ -1,6 +1,5 @@
 //! The two lines at the top: the state of the cluster, and the tabs of the screens.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -20,6 +19,8 @@ use crate::model::context::showing::Showing;
 use crate::model::context::{Context, reach};
 use crate::widgets::draw::situation::spaced;
 use crate::widgets::draw::{clock, members, offers, welcome};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::prose::{Block, BlockKind, Piece};
 use epaxos_core::script::topology;
 use epaxos_core::script::words::delay_word;
@@ -491,7 +492,7 @@ fn name(rule: &Filter) -> String {
 }
 
 /// Draws the tabs of the screens.
-pub(crate) fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Context) {
+pub(crate) fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &DrawContext) {
     let theme = cx.theme();
     let mut rest = area;
     for (screen, tab) in tabs(shown, area, cx) {
@@ -500,12 +501,12 @@ pub(crate) fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Con
         let own;
         (own, rest) = split(split(rest, 1).1, offers::columns(&tab));
         frame.render_widget(Line::styled(tab, style), own);
-        cx.surface.offers.add(tab_offer(screen, cx), own);
+        frame.add_offer(tab_offer(screen, cx), own);
     }
 }
 
 /// Returns the tabs, for a web page.
-pub(crate) fn tab_block(shown: Screen, cx: &Context) -> Block {
+pub(crate) fn tab_block(shown: Screen, cx: &DrawContext) -> Block {
     let screens = tabs(shown, cx.surface.area, cx).into_iter().map(|(screen, _)| screen);
     Block::new(
         BlockKind::Offers,
@@ -513,7 +514,7 @@ pub(crate) fn tab_block(shown: Screen, cx: &Context) -> Block {
     )
 }
 
-fn tab_offer(screen: Screen, cx: &Context) -> Offer {
+fn tab_offer(screen: Screen, cx: &DrawContext) -> Offer {
     let command = if screen == Screen::Lesson {
         Action::Course(CourseAction::Return)
     } else {

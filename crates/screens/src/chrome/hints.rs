@@ -1,6 +1,5 @@
 //! The key bar: the most useful keys that work now, beside those of the player.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
@@ -18,10 +17,11 @@ use crate::command::keys::{Binding, KeyContext};
 use crate::command::offer::{Offer, OfferAction};
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::PaneKey;
+use crate::key_route::{END_OF_INPUT, KeyRoute};
 use crate::model::context::RunKind;
-use crate::model::context::key_route::{END_OF_INPUT, KeyRoute};
 use crate::panes::faults::FaultsPane;
 use crate::widgets::draw::offers;
+use crate::widgets::frame::Frame;
 use epaxos_core::script::command::ScriptCommand;
 
 /// Draws the available keys, as many as fit.
@@ -51,12 +51,12 @@ fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
 /// Returns the hints of the keys that work now.
 pub(crate) fn all(app: &App) -> Vec<Offer> {
     if !app.is_at_empty_prompt() {
-        return of_contexts(app, app.key_contexts(), &app.monitor.context.surface.key_route);
+        return of_contexts(app, app.key_contexts(), &app.screens.surface.key_route);
     }
     let mut hints = at_empty_prompt(app);
     if app.pointer.has_pointed && app.overlay.is_none() {
         // The clicked pane offers its actions to the mouse, since their letters are text now.
-        let route = app.monitor.context.surface.key_route.in_panes();
+        let route = app.screens.surface.key_route.in_panes();
         let mut clickable = of_contexts(app, route.panes.clone(), &route);
         clickable.retain(|own| {
             !own.is(ScreenAction::FocusNext) && hints.iter().all(|other| other.action != own.action)
@@ -139,7 +139,7 @@ fn of_contexts(app: &App, contexts: Vec<KeyContext>, route: &KeyRoute) -> Vec<Of
 /// Returns the keys of the prompt, and those of the panes that begin no line.
 fn at_empty_prompt(app: &App) -> Vec<Offer> {
     use EditKey::{Back, Complete, Enter, HistoryBack};
-    let cx = &app.monitor.context;
+    let cx = &app.draw_context();
     let step = Offer {
         action: OfferAction::Execute(PlayerAction::Step.into()),
         ..cx.offer(Enter, "step")

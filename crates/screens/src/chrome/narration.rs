@@ -1,7 +1,6 @@
 //! The narration above the last message: the story of the subject while the cluster runs, and else the whole
 //! sentence of the last step.
 
-use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
 use ratatui::widgets::Block;
@@ -12,6 +11,7 @@ use crate::cells::text;
 use crate::command::ids::Screen;
 use crate::model::context::Context;
 use crate::widgets::draw::{draw_lines, offers, situation, story};
+use crate::widgets::frame::Frame;
 use crate::widgets::prose;
 use crate::widgets::prose::{BlockKind, Piece};
 use epaxos_analysis::explain::{Story, sentence};

@@ -78,9 +78,9 @@ pub struct Field {
 }
 
 impl Outline {
-    /// Returns the outline of an app that was just drawn, and the offers in its panes.
-    pub fn of(app: &App) -> (Self, Vec<Offer>) {
-        let cx = &app.monitor.context;
+    /// Returns the outline of an app.
+    pub fn of(app: &App) -> Self {
+        let cx = &app.draw_context();
         let is_lesson = app.screens.shown == Screen::Lesson;
         let has_panes = !is_lesson || app.monitor.context.course.listed().is_none();
         let lesson = if is_lesson { lesson::blocks(cx) } else { Vec::new() };
@@ -109,13 +109,13 @@ impl Outline {
             None if is_lesson => Region::Lesson,
             None => Region::Panes,
         };
-        (Self { regions, field: field(app), focus, has_panes }, cx.surface.offers.take())
+        Self { regions, field: field(app), focus, has_panes }
     }
 }
 
 /// The controls keep their places in every state, so that a finger can aim at them.
 fn playback(app: &App) -> Block {
-    let mut why = app.monitor.context.offer(ScreenAction::Why, "why");
+    let mut why = app.draw_context().offer(ScreenAction::Why, "why");
     // Its key would end the demo.
     why.keys.retain(|_| !app.monitor.context.is_in_demo());
     let offers = Control::ALL.into_iter().map(|control| control.offer(app)).chain([why]);
@@ -166,7 +166,7 @@ fn selection(app: &App) -> Option<Block> {
 fn key_bar(app: &App, made: &[&Offer], has_panes: bool) -> Option<Block> {
     use EditKey::{Back, Complete, Enter, HistoryBack};
     use ScreenAction::{FocusNext, OpenPalette, OpenPrompt};
-    let cx = &app.monitor.context;
+    let cx = &app.draw_context();
     if cx.is_in_demo() || app.focused_window().is_some() {
         return None;
     }

@@ -1,6 +1,5 @@
 //! The row of the player. Each control keeps its cells in every state, and is dim while it cannot act.
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
@@ -16,6 +15,7 @@ use crate::command::action::PlayerAction;
 use crate::command::ids::Screen;
 use crate::command::offer::{Offer, OfferAction};
 use crate::model::context::Context;
+use crate::widgets::frame::Frame;
 
 /// A control, from left to right.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -50,7 +50,7 @@ impl Control {
 
     /// Returns the offer, with the first key that works now and fits its cells.
     pub(crate) fn offer(self, app: &App) -> Offer {
-        let cx = &app.monitor.context;
+        let cx = &app.draw_context();
         let command = self.command(app);
         let label = match self {
             Self::Back => "back",
@@ -114,7 +114,7 @@ pub(super) fn render_controls(frame: &mut Frame, row: Rect, app: &App) {
         let line: Line = parts.map(|(part, style)| Span::styled(part, style)).collect();
         frame.render_widget(line, control.area(row));
         if is_ready {
-            cx.surface.offers.add(offer, control.area(row));
+            frame.add_offer(offer, control.area(row));
         }
     }
     let area = split(split(row, SPEED).1, speed_columns(row)).0;

@@ -1,7 +1,6 @@
 //! The row of the prompt. While nobody types, it shows the command of the last click, and at its end what
 //! the selection offers and what to try next. Without a key bar, it also has the keys.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use unicode_segmentation::UnicodeSegmentation;
@@ -17,6 +16,7 @@ use crate::command::offer::Offer;
 use crate::model::context::failed_test::shows_only_messages;
 use crate::screens::layout::has_key_bar;
 use crate::widgets::draw::{guide, offers};
+use crate::widgets::frame::Frame;
 use crate::widgets::prompt::Prompt;
 
 /// Draws the prompt, or the filter while one is typed.
@@ -58,7 +58,7 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, app: &App) {
 
 /// Draws the row while the panes have the keys. It must not look like a prompt.
 fn render_without_keys(frame: &mut Frame, area: Rect, app: &App) {
-    let cx = &app.monitor.context;
+    let cx = &app.draw_context();
     let draft = app.prompt.text();
     let prompt = cx
         .offer(ScreenAction::OpenPrompt, if draft.is_empty() { "to type" } else { "to continue" });

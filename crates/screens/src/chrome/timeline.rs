@@ -2,7 +2,6 @@
 
 use std::cmp::Ordering;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -13,6 +12,7 @@ use crate::cells::text;
 use crate::model::context::Context;
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::kind_style;
+use crate::widgets::frame::Frame;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::replay_step::ReplayInput;

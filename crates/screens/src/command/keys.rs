@@ -54,6 +54,11 @@ pub struct KeyBindings {
 }
 
 impl KeyBindings {
+    /// Returns the name of the key that performs an action in all panes, or an empty string.
+    pub(crate) fn name_of_key(&self, action: impl Into<Action>) -> String {
+        self.key(KeyContext::Normal, &action.into())
+    }
+
     /// Creates the bindings of these tables, and those of the commands. The order of the tables is that of the contexts
     /// in a key file.
     pub(crate) fn new(tables: &[&'static [TableRow]]) -> Self {

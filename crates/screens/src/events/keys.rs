@@ -16,16 +16,16 @@ use crate::command::keys::KeyPress;
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::PaneKey;
 use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+use crate::key_route::KeyHolder;
 use crate::model::actions::confirmation::{Harm, Source, ask_to_repeat, confirm_input};
 use crate::model::actions::jobs::can_cancel;
 use crate::model::actions::lesson_step::finish_film;
 use crate::model::actions::player::waits_for_release;
 use crate::model::actions::viewpoint::return_to;
 use crate::model::actions::viewpoint::viewpoint;
-use crate::model::context::MonitorSettings;
 use crate::model::context::Navigation;
 use crate::model::context::course::active::ActiveLesson;
-use crate::model::context::key_route::KeyHolder;
+use crate::model::context::{Context, MonitorSettings, Severity};
 use crate::widgets::overlay::Overlay;
 use crate::widgets::prompt::editing::Edit;
 
@@ -228,13 +228,24 @@ fn bound_command(app: &mut App, event: &KeyEvent) -> Option<Action> {
     let route = app.key_route();
     let bound = route.command(event, &app.monitor.context.settings);
     if let (None, KeyCode::Char(typed), KeyHolder::Panes) = (&bound, event.code, route.holder) {
-        app.monitor.context.explain_keyboard(typed);
+        explain_keyboard(&mut app.monitor.context, typed);
     }
     let is_step = bound == Some(Action::Edit(EditKey::Enter)) && app.is_at_empty_prompt();
     if !is_step && !matches!(&bound, Some(Action::Player(PlayerAction::Step) | Action::STEP_ALL)) {
         app.monitor.context.playback.release_step_key();
     }
     bound
+}
+
+/// Explains once why a key has no effect, if the keyboard has letters of another script and its
+/// layout is unknown.
+fn explain_keyboard(cx: &mut Context, typed: char) {
+    if typed <= LATIN_LAST || cx.settings.keyboard.explained {
+        return;
+    }
+    cx.settings.keyboard.explained = true;
+    let advice = "switch the keyboard to Latin letters to use the keys";
+    cx.notify(format!("'{typed}' is not a key of the monitor; {advice}"), Severity::Bad);
 }
 
 fn risk(app: &App, action: &Action) -> Risk {
@@ -290,3 +301,6 @@ fn execute_letter(app: &mut App, action: Action) {
         execute(app, action);
     }
 }
+
+/// The last letter of the Latin scripts. Keyboards that type these also type the English letters.
+const LATIN_LAST: char = '\u{24F}';

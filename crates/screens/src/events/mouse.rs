@@ -126,7 +126,7 @@ fn click(app: &mut App, at: Position) {
     // The click may select another replica than the one that the question names.
     withdraw_question(cx);
     if let Some(overlay) = &mut app.overlay {
-        return match overlay.click(at, cx) {
+        return match overlay.click(at, &app.screens.draw_context(cx)) {
             WindowClick::Close => app.overlay = None,
             WindowClick::Choose => app.execute(EditKey::Enter),
             WindowClick::Ignore => {}

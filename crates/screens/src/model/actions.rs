@@ -18,7 +18,6 @@ pub(crate) mod leaving;
 pub(crate) mod lesson_step;
 pub(crate) mod lessons;
 pub(crate) mod live;
-pub(crate) mod offers;
 pub(crate) mod past;
 pub(crate) mod playback;
 pub(crate) mod player;

@@ -37,11 +37,9 @@ mod doubts;
 pub(crate) mod failed_test;
 pub(crate) mod feedback;
 pub(crate) mod following;
-pub(crate) mod key_route;
 pub(crate) mod lesson_step;
 pub(crate) mod notice;
 pub(crate) mod observed;
-mod offers;
 pub(crate) mod outage;
 mod picture_clock;
 pub(crate) mod player;
@@ -51,7 +49,6 @@ pub(crate) mod replay;
 mod settings;
 pub(crate) mod showing;
 pub(crate) mod subject;
-mod surface;
 pub(crate) mod timers;
 mod waits;
 mod watching;
@@ -59,9 +56,7 @@ mod watching;
 use std::time::Duration;
 
 use crate::cells::theme::Theme;
-use crate::command::action::Action;
 use crate::command::front_end::FrontEnd;
-use crate::command::keys::KeyContext;
 use crate::model::context::checks::Checks;
 use crate::model::context::confirmation::Confirmation;
 use crate::model::context::course::Course;
@@ -77,7 +72,6 @@ use crate::model::context::questions::QuestionSelection;
 use crate::model::context::requests::PendingCommands;
 use crate::model::context::selection::Selection;
 use crate::model::context::showing::Showing;
-use crate::model::context::surface::Surface;
 use crate::model::context::timeline::Timeline;
 use crate::model::context::waits::Waits;
 use epaxos_core::timeline::tree::BranchId;
@@ -118,8 +112,10 @@ pub struct Context {
     pub playback: Playback,
     /// What several panes derive from the displayed cluster.
     pub derived: Derived,
-    /// What the screen tells about itself.
-    pub surface: Surface,
+    /// The columns that a window has for its text. 0 without a screen.
+    pub(crate) window_columns: usize,
+    /// Whether the user types, or reads a window, so that another branch must not take the screen.
+    pub(crate) is_user_busy: bool,
     /// The time since the start, as of the present event. Without it, nothing moves.
     pub clock: Option<Duration>,
     /// The demo, while it runs.
@@ -146,7 +142,8 @@ impl Context {
             jobs: Jobs::default(),
             playback: Playback::default(),
             derived: Derived::default(),
-            surface: Surface::default(),
+            window_columns: 0,
+            is_user_busy: false,
             clock: None,
             demo: None,
             course: Course::default(),
@@ -213,11 +210,6 @@ impl Context {
         self.settings.theme
     }
 
-    /// Returns the first key of a command in a context as text, or an empty string.
-    pub(crate) fn key(&self, context: KeyContext, action: impl Into<Action>) -> String {
-        self.settings.keys.key(context, &action.into())
-    }
-
     /// Returns the number of replicas, with joining and removed ones.
     pub(crate) fn replicas(&self) -> usize {
         self.view().replicas.len()
@@ -266,17 +258,6 @@ impl Context {
         self.tell(Notice::Message(text.into(), severity));
     }
 
-    /// Explains once why a key has no effect, if the keyboard has letters of another script and its
-    /// layout is unknown.
-    pub(crate) fn explain_keyboard(&mut self, typed: char) {
-        if typed <= LATIN_LAST || self.settings.keyboard.explained {
-            return;
-        }
-        self.settings.keyboard.explained = true;
-        let advice = "switch the keyboard to Latin letters to use the keys";
-        self.notify(format!("'{typed}' is not a key of the monitor; {advice}"), Severity::Bad);
-    }
-
     /// Shows an error, if there is one.
     pub(crate) fn notify_error(&mut self, result: Result<(), String>) {
         if let Err(sentence) = result {
@@ -313,6 +294,3 @@ pub struct Ticked {
     /// Whether the expensive checks have run.
     pub checks: bool,
 }
-
-/// The last letter of the Latin scripts. Keyboards that type these also type the English letters.
-const LATIN_LAST: char = '\u{24F}';

@@ -206,7 +206,7 @@ impl Monitor {
         match (self.behind.iter_mut().find(has_job), result) {
             // The branch belongs to the run of the search. The user must hear of a file at once.
             (Some(hidden), found @ TaskResult::Found(_)) => {
-                hidden.surface.is_user_busy = true;
+                hidden.is_user_busy = true;
                 finish_task(hidden, ticket, found);
             }
             (hidden, result) => {

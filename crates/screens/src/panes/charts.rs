@@ -8,7 +8,6 @@ mod marks;
 mod scale;
 mod work;
 
-use ratatui::Frame;
 use ratatui::layout::{Margin, Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
@@ -22,6 +21,8 @@ use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::work::Rows;
 use crate::widgets::draw::{draw_lines, offers};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Pane, Placement};
 
 /// The pane.
@@ -38,7 +39,7 @@ impl Pane for ChartsPane {
         cx.derived.charts.has_moved
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let figures = Figures::of(cx);
         let lines = figures.lines(place.area.width.saturating_sub(MARGINS));

@@ -1,6 +1,5 @@
 //! The checked properties of the run, with their results.
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
@@ -17,6 +16,8 @@ use crate::model::context::checks::PropertyStatus;
 use crate::model::context::failed_test::shows_only_messages;
 use crate::model::context::{Context, Navigation, Severity, Ticked};
 use crate::widgets::draw::{draw_lines, framed, offers, row_of};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -147,7 +148,7 @@ impl Pane for ChecksPane {
         ticked.checks
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         let property = self.selected(cx);
         // A violation counts steps from 1, and the event log numbers them from 0.
         let line = |violation: &Violation| {
@@ -163,7 +164,7 @@ impl Pane for ChecksPane {
         Some(lines.join("\n"))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let listed = self.listed(cx);
         let mut rows = place.rows(0);
         let height = detail_height(rows.height);
@@ -246,7 +247,7 @@ fn row(cx: &Context, property: Property, selected: bool, columns: usize) -> Line
 }
 
 /// Returns the violations of a property, or its description if it has none.
-fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn about(property: Property, cx: &DrawContext, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
     let rule = "─".repeat(columns);
     let mut lines = vec![Line::styled(rule, theme.dim())];
@@ -277,7 +278,7 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
 }
 
 /// Returns the step, the replica and the instance that reveal a violation.
-fn found_at(cx: &Context, violation: &Violation) -> String {
+fn found_at(cx: &DrawContext, violation: &Violation) -> String {
     // `at` counts the steps up to the violation; the numbers of steps start at 0.
     let step = Some(format!("#{}", violation.at.saturating_sub(1)));
     let replica = violation.replica.map(|replica| replica.to_string());
@@ -287,7 +288,7 @@ fn found_at(cx: &Context, violation: &Violation) -> String {
 }
 
 /// Offers to go to the instance of the first violation.
-fn selection(cx: &Context) -> Offer {
+fn selection(cx: &DrawContext) -> Offer {
     cx.offer_in_pane(true, PaneKey::Open, "selects it")
 }
 

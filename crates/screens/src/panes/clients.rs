@@ -5,7 +5,6 @@ pub(crate) mod list;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -23,6 +22,8 @@ use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::panes::clients::list::{Order, TITLES};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, row_of};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -148,7 +149,7 @@ impl ClientsPane {
         row_of(theme, spans, is_selected)
     }
 
-    fn render_offers(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render_offers(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let offer = |key: PaneKey, label| cx.offer_in_pane(place.focused, key, label);
         let own = [offer(PaneKey::Open, "why"), offer(PaneKey::Sort, self.order.other().name())];
         let words = format!(" {} ", offers::joined(&own));
@@ -260,11 +261,11 @@ impl Pane for ClientsPane {
         cx.derived.charts.has_moved && cx.view().series.open_requests().next().is_some()
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         self.selected().map(|request| list::sentence(cx.view(), request))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let title = self.filter.title(&format!("Clients, {}", self.order.name()));
         let remark = list::summary(cx.view(), self.rows.len());

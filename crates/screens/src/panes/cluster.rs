@@ -13,7 +13,6 @@ mod traffic;
 
 use std::sync::Arc;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Size};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
@@ -40,6 +39,8 @@ use crate::panes::cluster::traffic::{Marker, MovingMessages};
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{framed, legend, offers};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::control::pending_input::PendingInput;
@@ -170,7 +171,7 @@ impl Pane for ClusterPane {
         Some(self.link.map_or(Thing::Replica(ReplicaId::from_index(self.selected)), Thing::Link))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let area = framed(frame, place, theme, "Cluster", &self.remark(cx));
         let slow = Offer::typed("type slow", ["slow".to_owned()]);
@@ -183,9 +184,9 @@ impl Pane for ClusterPane {
         let markers = self.markers(&map, cx);
         links::render(frame, &map, &markers, self.link.filter(|_| place.framed), cx);
         self.border.render(frame, theme.bad());
-        if cx.surface.shapes.are_wanted() {
+        if frame.wants_shapes() {
             for disc in discs::of(&map, &markers, cx) {
-                disc.draw(&map, cx);
+                disc.draw(frame, &map, cx);
             }
         } else {
             self.render_labels(frame, &map, &markers, cx);
@@ -272,7 +273,7 @@ impl ClusterPane {
             } else {
                 let width = u16::try_from(name.width()).unwrap_or_default() + 2;
                 let around = map.cells(map.point(id), Size::new(width, 1));
-                cx.surface.shapes.add(Shape::frame(around, cx.theme().dim()));
+                frame.add_shape(Shape::frame(around, cx.theme().dim()));
                 map.put(frame, map.point(id), name);
             }
         }

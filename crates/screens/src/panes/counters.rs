@@ -2,7 +2,6 @@
 
 mod summary;
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
@@ -15,6 +14,8 @@ use crate::widgets::draw::counts;
 use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Pane, Placement};
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_protocol::terms::message::MessageKind;
@@ -38,12 +39,12 @@ impl Pane for CountersPane {
             && series.steps_until(now.saturating_sub(SECONDS + 1)) < cx.view().log.len()
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         let size = |count| u16::try_from(count).unwrap_or(u16::MAX);
         Some(plain(&lines(cx, Rect::new(0, 0, size(COPIED_COLUMNS), size(COPIED_ROWS)))))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let sent = counts::of(cx.view(), Counters::sends_total)[0];
         let remark = format!("{} sent", counts::text(sent, usize::MAX));
         let rows = framed(frame, place, cx.theme(), "Messages", &remark);

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -14,6 +13,8 @@ use crate::model::context::Context;
 use crate::model::context::neighbourhood::observer;
 use crate::model::context::selection::FocusedItem;
 use crate::widgets::draw::{clock, dependencies, draw_lines, framed, instance, reason, story};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -78,11 +79,11 @@ impl Pane for DetailPane {
         FocusedItem { replica, ..FocusedItem::default() }
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         instance::as_text(cx.view(), cx.selection.instance?)
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let title = match cx.selection.instance {
             Some(selected) => format!("Instance {selected}"),
             None => "Instance".to_owned(),

@@ -1,7 +1,6 @@
 //! The selected event: its message, the time in flight, the changes on the replica, and the causal
 //! order with other events.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
@@ -11,6 +10,8 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
 use crate::model::context::selection::{FocusedItem, SelectedEvent};
 use crate::widgets::draw::{clock, draw_lines, framed};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -65,11 +66,11 @@ impl Pane for EventPane {
         cx.selection.event_item(cx.view())
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         cx.selection.event_text(cx.view())
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let title = match (cx.selection.flight(cx.view()), cx.selection.entry(cx.view())) {
             (Some(flight), _) => format!("In flight {}", flight.envelope.id),
             (None, Some(entry)) => format!("Event #{}", entry.id),

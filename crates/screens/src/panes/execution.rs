@@ -12,7 +12,6 @@
 mod lanes;
 mod list;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
@@ -32,6 +31,8 @@ use crate::panes::execution::lanes::DependencyLanes;
 use crate::panes::execution::list::ExecutionList;
 use crate::widgets::draw::dependencies::listed;
 use crate::widgets::draw::{Hold, draw_lines, framed_view, row_of};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::check::Property;
@@ -116,11 +117,11 @@ impl Pane for ExecutionPane {
         FocusedItem { replica, ..FocusedItem::default() }
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         as_text(cx.view(), cx.selection.order_observer(), cx.selection.instance?)
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let (view, list) = (cx.view(), &self.list);
         let observer = cx.selection.order_observer();
         let (count, executed) = (list.len(view), list.executed(view));

@@ -17,11 +17,12 @@ mod words;
 
 use crate::command::keys::table::TableRow;
 use crate::panes::faults::keys::KEYS;
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane_context::PaneContext;
 
 use std::time::Duration;
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -104,7 +105,7 @@ impl FaultsPane {
     }
 
     /// Returns what the selected link offers, for each letter of the legend.
-    fn offers(&self, cx: &Context) -> [Option<Offer>; 5] {
+    fn offers(&self, cx: &DrawContext) -> [Option<Offer>; 5] {
         let is_cut = cx.view().conditions.cuts.contains(&self.link_cell);
         let commands = [
             (PaneKey::HealLink, "heal the link"),
@@ -207,11 +208,11 @@ impl Pane for FaultsPane {
         self.selected_link().is_none().then_some(Thing::Replica(self.link_cell.from))
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         Some(words::selected(self.link_cell, cx))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let title = "Faults: links from row to column";
         let mut rest = framed(frame, place, theme, title, &words::in_short(cx));

@@ -6,7 +6,6 @@ mod diagram;
 mod key_frame;
 mod state;
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
@@ -27,6 +26,8 @@ use crate::panes::graph::state::{GraphState, GraphView};
 use crate::widgets::draw::{
     COPIED_COLUMNS, COPIED_ROWS, Hold, draw_lines, framed_view, offers, plain,
 };
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::network::conditions::HeldBy;
@@ -175,14 +176,14 @@ impl Pane for GraphPane {
         FocusedItem { replica, ..FocusedItem::default() }
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         if self.state.shown == GraphView::Picture {
             return Some(self.diagram.as_text(cx));
         }
         Some(plain(&self.lines(cx, COPIED_COLUMNS, COPIED_ROWS)))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let seen = cx.selection.order_observer();
         let moves = [(PaneKey::WalkBack, "back"), (PaneKey::WalkForward, "next")];
         // The keys of the graph work on its whole screen.

@@ -3,7 +3,6 @@
 
 use std::ops::Range;
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
@@ -19,6 +18,8 @@ use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{Hold, draw_lines, framed_view, instance, legend};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::network::fields::EventFields;
@@ -105,11 +106,11 @@ impl Pane for InstancesPane {
         FocusedItem { replica, ..FocusedItem::default() }
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         instance::as_text(cx.view(), cx.selection.instance?)
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let leaders = leaders(place, cx);
         let seen = match cx.selection.observer {

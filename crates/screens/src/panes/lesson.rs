@@ -3,7 +3,6 @@
 mod challenge_page;
 mod page;
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 
 use crate::command::action::Action;
@@ -18,6 +17,8 @@ use crate::model::context::course::active::ActiveLesson;
 use crate::model::context::{Context, Navigation};
 use crate::panes::lesson::challenge_page::ChallengePage;
 use crate::widgets::draw::{COPIED_COLUMNS, plain};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -104,7 +105,7 @@ pub(crate) fn side_panes(cx: &Context) -> &[SidePane] {
 }
 
 /// Returns the height that the pane needs at a width, both with the frame.
-pub(crate) fn height_needed(width: u16, cx: &Context) -> u16 {
+pub(crate) fn height_needed(width: u16, cx: &DrawContext) -> u16 {
     if let Some(active) = cx.course.shown_challenge() {
         let page = ChallengePage::of(active, cx, usize::from(width.saturating_sub(2)));
         return u16::try_from(page.height_needed(active) + 2).unwrap_or(u16::MAX);
@@ -129,7 +130,7 @@ pub(crate) fn spare_rows(cx: &Context) -> u16 {
 }
 
 /// Returns the whole text of the pane, for a web page.
-pub(crate) fn blocks(cx: &Context) -> Vec<Block> {
+pub(crate) fn blocks(cx: &DrawContext) -> Vec<Block> {
     let Some(lessons) = &cx.course.lessons else { return Vec::new() };
     match (cx.course.shown_challenge(), lessons.shown()) {
         (Some(active), _) => challenge_page::blocks(active, cx),
@@ -143,9 +144,10 @@ impl LessonPane {
     fn go(&mut self, to: Movement, place: Placement, cx: &mut PaneContext) {
         let Some(lessons) = &cx.course.lessons else { return };
         let columns = place.rows(0).width.into();
+        let drawn = &cx.for_drawing();
         let by = to.by(match cx.course.shown_challenge() {
-            Some(active) => ChallengePage::of(active, cx, columns).text_rows(place.height(0)),
-            None => page::of(lessons, cx, columns).scrolling_rows(place.height(0)),
+            Some(active) => ChallengePage::of(active, drawn, columns).text_rows(place.height(0)),
+            None => page::of(lessons, drawn, columns).scrolling_rows(place.height(0)),
         });
         if lessons.listing {
             cx.select_lesson(lessons.place.saturating_add_signed(by));
@@ -155,7 +157,7 @@ impl LessonPane {
     }
 
     /// Keeps the text of a challenge in view. A new hint, and the end of an attempt, stand at its end.
-    fn sync_challenge(&mut self, active: &ActiveChallenge, place: Placement, cx: &Context) {
+    fn sync_challenge(&mut self, active: &ActiveChallenge, place: Placement, cx: &DrawContext) {
         let news = match () {
             () if !active.shows_own_moves() || active.win().is_some() => (0, false),
             () => (active.hints, challenge_page::dead_end(active).is_some()),
@@ -182,6 +184,7 @@ impl Pane for LessonPane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
+        let cx = &cx.for_drawing();
         self.is_challenge = cx.course.shown_challenge().is_some();
         let area = place.rows(0);
         let Some(lessons) = cx.course.lessons.as_ref().filter(|_lessons| !area.is_empty()) else {
@@ -231,7 +234,7 @@ impl Pane for LessonPane {
         Some(Clicked::Item(index))
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         if let Some(active) = cx.course.shown_challenge() {
             let page = ChallengePage::of(active, cx, COPIED_COLUMNS);
             return Some(plain(&[page.text, page.goal, page.moves].concat()));
@@ -240,7 +243,7 @@ impl Pane for LessonPane {
         Some(plain(&cx.course.lessons.as_ref().map(lines).unwrap_or_default()))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let Some(lessons) = &cx.course.lessons else { return };
         match cx.course.shown_challenge() {
             Some(active) => challenge_page::render(frame, place, active, self.scroll.offset, cx),

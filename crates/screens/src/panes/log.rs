@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ratatui::Frame;
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
@@ -19,6 +19,8 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::following::Following;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::widgets::draw::{Hold, framed, framed_view, offers};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 
@@ -118,7 +120,7 @@ pub trait ProgramLog: Send + Sync {
     fn press(&self, key: LogKey);
 
     /// Draws the log with its frame.
-    fn render(&self, frame: &mut Frame, area: Rect, theme: Theme);
+    fn render(&self, buffer: &mut Buffer, area: Rect, theme: Theme);
 }
 
 /// The pane. By default, it has no log.
@@ -196,7 +198,7 @@ impl Pane for LogPane {
         true
     }
 
-    fn render(&self, frame: &mut Frame, mut place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, mut place: Placement, cx: &DrawContext) {
         let row = take_bottom(&mut place.area, 1);
         frame.render_widget(Line::styled(OTHER_VIEWS, cx.theme().dim()), row);
         let views = ["logs", "trace"];
@@ -207,7 +209,7 @@ impl Pane for LogPane {
             let notice = Line::styled("This program keeps no log.", cx.theme().dim());
             return frame.render_widget(notice, rows);
         };
-        log.render(frame, place.area, cx.theme());
+        log.render(frame.buffer_mut(), place.area, cx.theme());
         if self.is_held() {
             // The front end draws the frames, so only their upper edge is replaced.
             let edge = Rect { height: place.area.height.min(1), ..place.area };

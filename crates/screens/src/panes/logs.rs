@@ -7,7 +7,6 @@ mod conflicts;
 mod entry;
 mod title;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
@@ -27,6 +26,8 @@ use crate::panes::logs::column::{Column, tops};
 use crate::panes::logs::entry::Form;
 use crate::widgets::draw::members;
 use crate::widgets::draw::{draw_lines, instance, welcome};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::view::{InstanceView, ReplicaView};
@@ -115,11 +116,11 @@ impl Pane for LogsPane {
         Some(Thing::Replica(self.replica(cx)))
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         instance::as_text(cx.view(), cx.selection.instance?)
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let is_empty = welcome::is_unused(cx.view());
         title::render(frame, place, is_empty, cx);
         let mut rows = place.rows(0);

@@ -2,7 +2,6 @@
 
 pub mod deliverables;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -25,6 +24,8 @@ use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{
     clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome,
 };
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
@@ -164,7 +165,7 @@ impl Pane for MessagesPane {
         self.list.selected().map(|selected| Thing::Input(selected.input()))
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         Some(match self.list.selected()? {
             Deliverable::Message(id) => cx.view().in_flight.get(id)?.envelope.to_string(),
             Deliverable::Timer(replica) => {
@@ -174,7 +175,7 @@ impl Pane for MessagesPane {
         })
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let messages = self.list.messages;
         let timers = self.list.rows().len() - messages;
@@ -233,7 +234,7 @@ impl MessagesPane {
 }
 
 /// Draws the text of an empty list, with the way to fill it.
-fn render_nothing(frame: &mut Frame, area: Rect, cx: &Context) {
+fn render_nothing(frame: &mut Frame, area: Rect, cx: &DrawContext) {
     let (state, advice, offer) = match (cx.view().conditions.paused, cx.is_read_only()) {
         (_, true) => ("Nothing is held.", "", None),
         _ if cx.challenge_in_force().is_some() || cx.failed_test.is_some() => {

@@ -4,7 +4,6 @@ mod histograms;
 
 use std::iter;
 
-use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
 use crate::cells::text::cell;
@@ -14,6 +13,8 @@ use crate::panes::charts::figures;
 use crate::widgets::draw::counts;
 use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::{COPIED_COLUMNS, clock, draw_lines, framed, plain};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -54,11 +55,11 @@ impl Pane for MetricsPane {
         matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         Some(plain(&lines(cx, COPIED_COLUMNS)))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let area = place.rows(0);
         let height = usize::from(area.height);
         let lines = lines(cx, usize::from(area.width));

@@ -1,6 +1,5 @@
 //! The replicas: the phases of their instances, their held messages, timers, clocks and stores.
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
@@ -18,6 +17,8 @@ use crate::model::context::{Context, Navigation, Ticked};
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{draw_lines, framed, row_of};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -108,7 +109,7 @@ impl Pane for ReplicasPane {
     }
 
     /// Returns the state of the selected replica in one line.
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         let id = self.selected();
         let replica = cx.view().replica(id);
         let endpoint = endpoint(cx, id).unwrap_or_default();
@@ -126,7 +127,7 @@ impl Pane for ReplicasPane {
         Some(format!("{id} {endpoint} {up}: {counts}; {inbox} held for it{timer}"))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let mut rows = framed(frame, place, cx.theme(), "Replicas", &self.remark(cx));
         let heading = take_top(&mut rows, HEADINGS);
         let counts = "  P   A   C    X";

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
 use crate::cells::area::take_bottom;
@@ -11,6 +10,8 @@ use crate::cells::text;
 use crate::model::context::lesson_step::Quiz;
 use crate::model::context::{Context, faults};
 use crate::widgets::draw::{draw_lines, framed, plain};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Pane, Placement};
 use epaxos_core::script::topology;
 use epaxos_observe::network::topology::{ClosedForm, Topology};
@@ -28,13 +29,13 @@ impl Pane for SitesPane {
         &["Sites"]
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         let mut lines = lines(cx, usize::MAX);
         lines.extend(reason(cx).map(Line::raw));
         Some(plain(&lines))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let (theme, order) = (cx.theme(), cx.view().config.options.quorum_order);
         let measured = if cx.view().series.was_slowed() {
             " on the replicas' clocks"

@@ -20,7 +20,6 @@ mod lifelines;
 mod overview;
 mod words;
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 
 use crate::cells::area::{SizeClass, take_top};
@@ -39,6 +38,8 @@ use crate::panes::space_time::lanes::Lanes;
 use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
 use crate::widgets::draw::Hold;
 use crate::widgets::draw::framed_view;
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::answer::ClauseLink;
@@ -373,11 +374,11 @@ impl Pane for SpaceTimePane {
         Some(Thing::Input(PendingInput::Deliver(held.envelope.id)))
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         cx.selection.event_text(cx.view())
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let title = self.filter.title("Space-time");
         let remark = self.remark(cx.view());
         let mut body =

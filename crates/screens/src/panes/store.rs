@@ -1,6 +1,5 @@
 //! The stores of the replicas, side by side.
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -12,6 +11,8 @@ use crate::cells::text::{cell, whole};
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Ticked};
 use crate::widgets::draw::{draw_lines, framed};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
@@ -110,7 +111,7 @@ impl Pane for StorePane {
     }
 
     /// Returns the value of the selected key at each replica.
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         let key = self.keys(cx).get(self.list.selected)?;
         let values =
             ReplicaId::all(cx.replicas()).map(|id| match cx.view().replica(id).store.get(key) {
@@ -121,7 +122,7 @@ impl Pane for StorePane {
         Some(format!("{}\n{values}", command::text(key.as_bytes())))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         if cx.view().config.external {
             let rows = framed(frame, place, theme, "Stores", "unknown");

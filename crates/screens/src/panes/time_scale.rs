@@ -8,12 +8,13 @@
 
 use std::time::Duration;
 
-use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
 use crate::cells::text;
 use crate::model::context::Context;
 use crate::widgets::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Pane, Placement};
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::network::links::LinkId;
@@ -31,11 +32,11 @@ impl Pane for TimeScalePane {
         &["To scale"]
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         Some(plain(&lines(cx, COPIED_COLUMNS)?))
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let remark = cx.selection.instance.map(|id| id.to_string()).unwrap_or_default();
         let rows = framed(frame, place, cx.theme(), "To scale", &remark);
         let none = || vec![Line::styled("The next proposal appears here.", cx.theme().dim())];

@@ -2,7 +2,6 @@
 
 pub(crate) mod list;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -21,6 +20,8 @@ use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
 use crate::panes::trace::list::TraceList;
 use crate::widgets::draw::{Hold, dependencies, draw_lines, framed_view, offers, row_of, welcome};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::answer::ClauseLink;
@@ -125,11 +126,11 @@ impl Pane for TracePane {
         FocusedItem { replica, entry, previews: false }
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         self.list.selected(cx.view()).map(ToString::to_string)
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let title = self.list.filter.title("Trace");
         let rows = framed_view(
             frame,

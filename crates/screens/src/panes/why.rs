@@ -1,12 +1,12 @@
 //! The answer to a question about the selection.
 
-use ratatui::Frame;
-
 use crate::command::action::ScreenAction;
 use crate::command::keys::KeyContext;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
 use crate::widgets::draw::{answer, draw_lines, framed, offers};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 
@@ -32,11 +32,11 @@ impl Pane for WhyPane {
         matches!(command, PaneKey::Go(_)).then_some(true)
     }
 
-    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
         cx.answer_text()
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let answer = cx.answer();
         let remark = match &answer {
             Some((_, 1, _)) | None => String::new(),

@@ -1,6 +1,5 @@
 //! Enlarges a pane.
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Clear;
 
@@ -10,6 +9,8 @@ use crate::command::ids::{PaneId, Screen};
 use crate::model::context::Context;
 use crate::screens::Screens;
 use crate::widgets::draw::offers;
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 
 impl Screens {
     /// Enlarges a pane: on the displayed screen if that has it, or else on the first one that does. If none has it
@@ -50,7 +51,7 @@ impl Screens {
     }
 
     /// Draws the way back from an enlarged pane, on the first free cells of its lower edge.
-    pub(super) fn render_way_back(&self, frame: &mut Frame, mut area: Rect, cx: &Context) {
+    pub(super) fn render_way_back(&self, frame: &mut Frame, mut area: Rect, cx: &DrawContext) {
         let offer = match self.shown {
             // The number of this screen would list the lessons.
             Screen::Lesson => cx.offer(ScreenAction::Zoom, "all panes"),

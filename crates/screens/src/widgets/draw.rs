@@ -19,7 +19,6 @@ pub(crate) mod things;
 mod values;
 pub(crate) mod welcome;
 
-use ratatui::Frame;
 use ratatui::layout::{Alignment, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Paragraph};
@@ -31,6 +30,8 @@ use crate::command::offer::Offer;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::Placement;
 use epaxos_observe::view::ReplicaView;
 use epaxos_protocol::terms::id::InstanceId;
@@ -108,7 +109,7 @@ impl Hold {
 pub(crate) fn framed_view(
     frame: &mut Frame,
     place: Placement,
-    cx: &Context,
+    cx: &DrawContext,
     [title, remark]: [&str; 2],
     hold: Hold,
 ) -> Rect {
@@ -129,13 +130,18 @@ pub(crate) fn framed_view(
 }
 
 /// Returns the columns that [`framed_view`] has for a remark.
-pub(crate) fn room_for_remark(place: Placement, cx: &Context, title: &str, hold: Hold) -> usize {
+pub(crate) fn room_for_remark(
+    place: Placement,
+    cx: &DrawContext,
+    title: &str,
+    hold: Hold,
+) -> usize {
     let mark = text::width(&hold.mark(&release_offer(place, cx)));
     usize::from(place.area.width).saturating_sub(text::width(title) + mark + 7)
 }
 
 /// Returns the way back from a held view. In the past or in a branch, `now` would also leave that place.
-fn release_offer(place: Placement, cx: &Context) -> Offer {
+fn release_offer(place: Placement, cx: &DrawContext) -> Offer {
     let mut offer = if cx.showing().is_live() {
         cx.offer(Action::NOW, "now")
     } else {

@@ -3,7 +3,6 @@
 pub(crate) mod output;
 pub mod palette;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
@@ -20,6 +19,8 @@ use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
 use crate::widgets::draw::{answer, draw_lines, offers, row_of};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::overlay::output::CommandOutput;
 use crate::widgets::overlay::palette::{MARK, Palette};
 use crate::widgets::prose;
@@ -77,7 +78,7 @@ impl Overlay {
     }
 
     /// Moves the selection or the visible part.
-    pub(crate) fn go(&mut self, to: Movement, cx: &Context) -> Option<Action> {
+    pub(crate) fn go(&mut self, to: Movement, cx: &DrawContext) -> Option<Action> {
         match self {
             Self::Palette(palette) => palette.go(to),
             Self::Output(output) => {
@@ -99,7 +100,7 @@ impl Overlay {
     }
 
     /// Adapts the content to the size of the terminal.
-    pub(crate) fn sync(&mut self, cx: &Context) {
+    pub(crate) fn sync(&mut self, cx: &DrawContext) {
         let is_palette = matches!(self, Self::Palette(_));
         let rows =
             if is_palette { inner(window(cx.surface.area)) } else { most_rows(cx.surface.area) };
@@ -112,7 +113,7 @@ impl Overlay {
     }
 
     /// Processes a click.
-    pub(crate) fn click(&mut self, at: Position, cx: &Context) -> WindowClick {
+    pub(crate) fn click(&mut self, at: Position, cx: &DrawContext) -> WindowClick {
         let area = self.area(cx.surface.area, cx);
         if !area.contains(at) {
             return WindowClick::Close;
@@ -127,7 +128,7 @@ impl Overlay {
     }
 
     /// Returns the whole content, for a web page.
-    pub(crate) fn blocks(&self, cx: &Context) -> Vec<prose::Block> {
+    pub(crate) fn blocks(&self, cx: &DrawContext) -> Vec<prose::Block> {
         let mut own = Vec::new();
         let (title, content) = match self {
             Self::Palette(palette) => (PALETTE_TITLE, palette_blocks(cx, palette)),
@@ -155,7 +156,7 @@ impl Overlay {
     }
 
     /// Draws the window.
-    pub(crate) fn render(&self, frame: &mut Frame, screen: Rect, cx: &Context) {
+    pub(crate) fn render(&self, frame: &mut Frame, screen: Rect, cx: &DrawContext) {
         let area = self.area(screen, cx);
         match self {
             Self::Palette(palette) => render_palette(frame, area, cx, palette),
@@ -174,12 +175,12 @@ fn most_rows(screen: Rect) -> Rect {
 fn framed(
     frame: &mut Frame,
     area: Rect,
-    cx: &Context,
+    cx: &DrawContext,
     [title, remark]: [&str; 2],
     mut own: Vec<Offer>,
 ) -> Rect {
     frame.render_widget(Clear, area);
-    cx.surface.offers.cover(area);
+    frame.cover_offers(area);
     own.push(cx.offer(EditKey::Back, "close"));
     let remark = format!("{remark}  {}", offers::joined(&own));
     let remark = remark.trim_start();
@@ -193,7 +194,7 @@ fn framed(
     inner(area)
 }
 
-fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette) {
+fn render_palette(frame: &mut Frame, area: Rect, cx: &DrawContext, palette: &Palette) {
     let theme = cx.theme();
     let own =
         vec![cx.offer(PaneKey::Go(Movement::Down), "select"), cx.offer(EditKey::Enter, "run")];
@@ -272,7 +273,7 @@ fn why_lines(rows: Rect, cx: &Context) -> Vec<Line<'static>> {
     answer::lines(cx, answer.as_ref(), rows.width.into(), rows.height.into(), true)
 }
 
-fn render_why(frame: &mut Frame, area: Rect, cx: &Context) {
+fn render_why(frame: &mut Frame, area: Rect, cx: &DrawContext) {
     let answer = cx.answer().map(|(.., answer)| answer);
     let rows = framed(frame, area, cx, ["Why", ""], offers_of_answer(cx, answer.as_ref()));
     draw_lines(
@@ -282,7 +283,7 @@ fn render_why(frame: &mut Frame, area: Rect, cx: &Context) {
     );
 }
 
-fn offers_of_answer(cx: &Context, answer: Option<&Answer>) -> Vec<Offer> {
+fn offers_of_answer(cx: &DrawContext, answer: Option<&Answer>) -> Vec<Offer> {
     let mut own = vec![cx.offer(PaneKey::Go(Movement::Down), "next clause")];
     own.extend(answer::offers(cx, answer, |command, label| cx.offer(command, label)));
     // A begun line has the keys, and the way past it would close the window.
@@ -292,7 +293,7 @@ fn offers_of_answer(cx: &Context, answer: Option<&Answer>) -> Vec<Offer> {
     own
 }
 
-fn render_output(frame: &mut Frame, area: Rect, cx: &Context, output: &CommandOutput) {
+fn render_output(frame: &mut Frame, area: Rect, cx: &DrawContext, output: &CommandOutput) {
     let height = usize::from(inner(area).height);
     let shown = output.shown();
     let offset = output.place.offset.min(shown.len().saturating_sub(height));

@@ -5,7 +5,6 @@
 use std::any::Any;
 
 use dyn_clone::DynClone;
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
 use crate::cells::area::{SizeClass, inner, take_top};
@@ -16,6 +15,8 @@ use crate::command::offer::Thing;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Ticked};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane_context::PaneContext;
 use crate::widgets::prompt::Prompt;
 use epaxos_observe::network::query::Query;
@@ -99,12 +100,12 @@ pub trait Pane: Any + DynClone + Send + Sync {
 
     /// Returns the selected item as text, or the whole pane if it has no items. None if there is
     /// nothing to copy.
-    fn text_to_copy(&self, _cx: &Context) -> Option<String> {
+    fn text_to_copy(&self, _cx: &DrawContext) -> Option<String> {
         None
     }
 
     /// Draws the pane.
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context);
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext);
 }
 
 dyn_clone::clone_trait_object!(Pane);

@@ -4,6 +4,7 @@ use std::ops::Deref;
 
 use crate::model::context::selection::Selection;
 use crate::model::context::{Context, Navigation, Severity};
+use crate::widgets::draw_context::{DrawContext, Surface};
 use epaxos_observe::network::query::Query;
 
 /// The displayed run, as a pane gets it with a key or a click. The pane can read all of the [`Context`]:
@@ -23,6 +24,7 @@ use epaxos_observe::network::query::Query;
 /// ```
 pub struct PaneContext<'a> {
     run: &'a mut Context,
+    surface: &'a Surface,
 }
 
 impl Deref for PaneContext<'_> {
@@ -34,8 +36,13 @@ impl Deref for PaneContext<'_> {
 }
 
 impl<'a> PaneContext<'a> {
-    pub(crate) fn new(run: &'a mut Context) -> Self {
-        Self { run }
+    pub(crate) fn new(run: &'a mut Context, surface: &'a Surface) -> Self {
+        Self { run, surface }
+    }
+
+    /// Returns what drawing would get, to measure a text with hints.
+    pub(crate) fn for_drawing(&self) -> DrawContext<'_> {
+        DrawContext::new(self.run, self.surface)
     }
 
     pub(crate) fn selection_mut(&mut self) -> &mut Selection {

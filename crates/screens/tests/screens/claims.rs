@@ -46,7 +46,7 @@ pub fn advance(run: &mut RandomRun) {
 
 /// Returns the facts of a header that has room for all.
 fn header(run: &mut RandomRun) -> Vec<String> {
-    let area = run.user.app.context().surface.area;
+    let area = run.user.app.area();
     run.user.resize(400, 16);
     let facts = run.user.text().lines().next().unwrap().split("  ").map(str::to_owned).collect();
     run.user.resize(area.width, area.height);

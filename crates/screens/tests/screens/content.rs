@@ -167,7 +167,7 @@ fn palette_descriptions(user: &mut User) -> String {
     let Some(Overlay::Palette(palette)) = &user.app.window() else { panic!("it is open") };
     let count = palette.len();
     for _ in 0..count {
-        let area = inner(window(user.app.context().surface.area));
+        let area = inner(window(user.app.area()));
         let Some(Overlay::Palette(palette)) = &user.app.window() else { panic!("it is open") };
         let columns = palette.columns(usize::from(area.width));
         let left = MARK + columns.keys + columns.name;

@@ -230,9 +230,8 @@ fn try_offers(is_at_prompt: bool) -> usize {
         let before = screen(seed, way, is_at_prompt);
         let mut unseen = offers(&before.app);
         unseen.retain(|offer| {
-            let place = (!is_tab(offer)).then(|| {
-                (before.focused(), offer.area.y + 2 >= before.app.context().surface.area.height)
-            });
+            let place = (!is_tab(offer))
+                .then(|| (before.focused(), offer.area.y + 2 >= before.app.area().height));
             seen.insert(format!("{} {:?} {place:?}", offer.label, offer.keys))
         });
         for offer in sample(unseen) {

@@ -38,7 +38,7 @@ fn open(link: &str) -> User {
 }
 
 fn texts(user: &User, region: Region) -> Vec<String> {
-    let regions = Outline::of(&user.app).0.regions.into_iter();
+    let regions = Outline::of(&user.app).regions.into_iter();
     let blocks = regions.filter(|(own, _)| *own == region).flat_map(|(_, blocks)| blocks);
     let words = |piece| match piece {
         Piece::Text(words, _) => words,
@@ -49,8 +49,8 @@ fn texts(user: &User, region: Region) -> Vec<String> {
 }
 
 fn controls(user: &User) -> Vec<(Region, Offer)> {
-    user.buffer();
-    let (outline, in_panes) = Outline::of(&user.app);
+    let outline = Outline::of(&user.app);
+    let in_panes = epaxos_screens::chrome::offers(&user.app);
     let mut all: Vec<_> = in_panes.into_iter().map(|offer| (Region::Panes, offer)).collect();
     for (region, blocks) in outline.regions {
         for block in blocks {
@@ -158,9 +158,7 @@ fn long_random_controls_work_at_every_size() {
             let context = user.app.context();
             let panes = user.app.screens().layout(context).panes;
             assert!(
-                panes
-                    .iter()
-                    .all(|(_, area)| context.surface.area.union(*area) == context.surface.area),
+                panes.iter().all(|(_, area)| user.app.area().union(*area) == user.app.area()),
                 "{seed}"
             );
         }

@@ -10,7 +10,7 @@ use crate::{SIZES, SMALL};
 /// A low terminal has them behind the dashboard.
 fn show_sites(user: &mut User) {
     user.press("4");
-    if user.app.context().surface.area.height == SMALL.1 {
+    if user.app.area().height == SMALL.1 {
         assert!(user.text().contains("Tab sites"), "{}", user.text());
         user.press("Tab");
     }

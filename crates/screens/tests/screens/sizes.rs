@@ -81,7 +81,7 @@ fn check(user: &mut User, width: u16, height: u16) {
     });
     let areas: Vec<Rect> = lines.into_iter().chain(others).chain(panes).collect();
     for (index, area) in areas.iter().enumerate().filter(|(_, area)| !area.is_empty()) {
-        let within = app.context().surface.area.intersection(*area) == *area;
+        let within = app.area().intersection(*area) == *area;
         assert!(within, "{screen:?} at {width}x{height}: {area:?} exceeds the screen");
         let over = areas[..index].iter().find(|other| other.intersects(*area));
         assert!(over.is_none(), "{screen:?} at {width}x{height}: {area:?} overlaps {over:?}");

@@ -2,7 +2,6 @@
 //! the cells or as shapes.
 
 use std::fmt::Write;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -112,30 +111,3 @@ fn towards(from: [f64; 2], to: [f64; 2], ahead: f64, aside: f64) -> [f64; 2] {
 }
 
 const CORNER: f64 = 8.0;
-
-/// The shapes of a frame, in the order of drawing. `None` while lines go into the cells.
-#[derive(Debug, Default)]
-pub(crate) struct DrawnShapes(Box<Mutex<Option<Vec<Shape>>>>);
-
-impl DrawnShapes {
-    /// Draws a frame, and returns its shapes too.
-    pub(crate) fn collect<T>(&self, draw: impl FnOnce() -> T) -> (T, Vec<Shape>) {
-        *self.list() = Some(Vec::new());
-        let drawn = draw();
-        (drawn, self.list().take().unwrap_or_default())
-    }
-
-    pub(crate) fn are_wanted(&self) -> bool {
-        self.list().is_some()
-    }
-
-    pub(crate) fn add(&self, shape: Shape) {
-        if let Some(list) = &mut *self.list() {
-            list.push(shape);
-        }
-    }
-
-    fn list(&self) -> MutexGuard<'_, Option<Vec<Shape>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}

@@ -5,17 +5,17 @@ use ratatui::layout::{Position, Rect};
 
 use crate::cells::graph::geometry::Point;
 use crate::cells::graph::picture::GraphPicture;
-use crate::cells::graph::shapes::{DrawnShapes, Place, Shape};
+use crate::cells::graph::shapes::{Place, Shape};
 use crate::cells::theme::Theme;
 
-/// Replaces the edges in the cells by shapes. The captions have already kept clear of those cells.
+/// Removes the edges from the cells, and returns them as shapes. The captions have already kept clear of those cells.
 pub(crate) fn replace_edges(
     picture: &GraphPicture,
     buffer: &mut Buffer,
     area: Rect,
     theme: Theme,
-    shapes: &DrawnShapes,
-) {
+) -> Vec<Shape> {
+    let mut shapes = Vec::new();
     let position = |cell: &Point| {
         let at = Position::new(
             area.x + u16::try_from(cell.x).ok()?,
@@ -39,9 +39,10 @@ pub(crate) fn replace_edges(
         let style = if picture.selected == Some(edge.from) { theme.strong() } else { theme.dim() };
         let [line, head] =
             if edge.is_listed { ["edge", "head"] } else { ["edge implied", "head hollow"] };
-        shapes.add(Shape::line(line, &places, style));
-        shapes.add(Shape::head(head, middle(last, last), tip, style));
+        shapes.push(Shape::line(line, &places, style));
+        shapes.push(Shape::head(head, middle(last, last), tip, style));
     }
+    shapes
 }
 
 /// Returns the place between the centres of two cells.

@@ -1,6 +1,5 @@
 //! Lists the branches, and compares two of them side by side.
 
-use crate::cells::area;
 use crate::cells::text;
 use crate::command::action::PastAction;
 use crate::model::actions::jobs::seek_first;
@@ -42,7 +41,7 @@ pub(super) fn compare_branches(
     });
     let title = format!("compare {} {}", names[0], names[1]);
     let output = if cx.front_end().has_screen() {
-        lines(&comparison, &names, usize::from(area::inner(area::window(cx.surface.area)).width))
+        lines(&comparison, &names, cx.window_columns)
     } else {
         sentences(&comparison, &names)
     };

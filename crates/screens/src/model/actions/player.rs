@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use crate::command::action::Action;
 use crate::command::action::PlayerAction;
-use crate::command::keys::KeyContext;
 use crate::command::rates::RateChange;
 use crate::model::actions::clocks::start_branch_clock;
 use crate::model::actions::confirmation::confirm_command;
@@ -134,7 +133,7 @@ pub(crate) fn control_player(cx: &mut Context, action: PlayerAction) {
 pub(crate) fn waits_for_release(cx: &mut Context, action: Action) -> bool {
     let Some(pressed) = &mut cx.playback.reached_end else { return false };
     *pressed = true;
-    let key = cx.key(KeyContext::Normal, action);
+    let key = cx.settings.keys.name_of_key(action);
     let place = if cx.showing().is_live() { "the live cluster" } else { "the last step" };
     let message = format!("this is {place}; release {key} before the next step");
     cx.notify(message, Severity::Plain);

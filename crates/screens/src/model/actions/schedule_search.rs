@@ -55,7 +55,7 @@ pub(crate) fn start_search(cx: &mut Context, goal: Goal) -> Result<(), String> {
 pub(super) fn show_search_result(cx: &mut Context, search: SearchStart, outcome: SearchOutcome) {
     let is_live = cx.showing().is_live();
     let moved = cx.timeline.position() != search.from || is_live != search.is_live;
-    let disturbs = cx.surface.is_user_busy || moved;
+    let disturbs = cx.is_user_busy || moved;
     let SearchStart { goal, from: (from, at), .. } = search;
     let SearchOutcome::Run { steps, shortest, wrong } = outcome else {
         let message = format!("no schedule found for {goal}: the search has reached its limit");

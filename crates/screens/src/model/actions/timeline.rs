@@ -254,7 +254,8 @@ pub(crate) fn open_cluster(cx: &mut Context, config: ClusterConfig) {
     stop_replay(cx);
     let config = ClusterConfig { endpoints: Vec::new(), ..config };
     let mut fresh = Context::new(cx.kind, config.clone(), cx.settings.clone());
-    (fresh.surface.area, fresh.clock, fresh.way_back) = (cx.surface.area, cx.clock, cx.way_back);
+    fresh.clock = cx.clock;
+    fresh.way_back = cx.way_back;
     fresh.timeline.switches = cx.timeline.switches + 1;
     fresh.feedback.effects = std::mem::take(&mut cx.feedback.effects);
     fresh.feedback.revision = cx.feedback.revision + 1;

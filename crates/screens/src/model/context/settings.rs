@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::theme::Theme;
-use crate::command::action::Action;
 use crate::command::front_end::FrontEnd;
-use crate::command::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
+use crate::command::keys::{KeyBindings, Keyboard};
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
@@ -99,14 +98,6 @@ impl MonitorSettings {
         let own = position_of(&self.own_lessons, word);
         let index = numbered.map(|number| number - 1).or(own.map(|index| BUILT_IN.len() + index));
         index.or_else(|| find_lesson(&word.to_ascii_lowercase()))
-    }
-
-    /// Returns the command of a key in the first of `contexts` that binds it. On a keyboard with
-    /// another script, the position of the key counts, not the character.
-    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<Action> {
-        let english = || key.in_english(&self.keyboard);
-        let bound = self.keys.command(key, contexts);
-        bound.or_else(|| self.keys.command(english()?, contexts))
     }
 
     /// Returns the name of the challenge that a word means, in capital or small letters.

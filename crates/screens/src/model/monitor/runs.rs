@@ -6,7 +6,6 @@
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
 use crate::command::ids::Screen;
-use crate::command::keys::KeyContext;
 use crate::model::actions::checking::check_reset;
 use crate::model::actions::confirmation::{ask_to_repeat, withdraw_question};
 use crate::model::actions::demo::start_demo;
@@ -158,7 +157,6 @@ fn replace_shown(monitor: &mut Monitor, mut run: Context) -> Context {
     if from.front_end().is_in_browser() {
         run.settings.presenting = was_presenting;
     }
-    run.surface.area = from.surface.area;
     run.clock = from.clock;
     run.feedback.revision = run.feedback.revision.max(from.feedback.revision) + 1;
     from.feedback.clear_message();
@@ -242,7 +240,7 @@ pub(super) fn request_demo(monitor: &mut Monitor) -> Result<(), String> {
 
 /// Says how the user returns to the lessons.
 fn way_to_lessons(cx: &Context) -> String {
-    let key = cx.key(KeyContext::Normal, CourseAction::Return);
+    let key = cx.settings.keys.name_of_key(CourseAction::Return);
     let key = if key.is_empty() { "lesson" } else { &key };
     format!("{key} returns to the lessons")
 }

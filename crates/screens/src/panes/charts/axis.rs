@@ -2,7 +2,6 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
@@ -15,6 +14,7 @@ use crate::panes::charts::marks::{self, LabelRow, Placed};
 use crate::panes::charts::scale::LABELS;
 use crate::widgets::draw::draw_lines;
 use crate::widgets::draw::offers::columns;
+use crate::widgets::frame::Frame;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_observe::metrics::series::Series;
 

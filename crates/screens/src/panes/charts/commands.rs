@@ -3,7 +3,6 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -17,6 +16,7 @@ use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::marks::LabelRow;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, short_time};
 use crate::widgets::draw::offers;
+use crate::widgets::frame::Frame;
 use epaxos_observe::metrics::series::{Stage, Tally};
 use epaxos_protocol::terms::instance::{Path, Phase};
 

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -12,6 +11,7 @@ use crate::model::context::Context;
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
 use crate::panes::charts::scale::{EIGHTHS, Scale, micros, round_time, short_time};
+use crate::widgets::frame::Frame;
 use epaxos_observe::metrics::series::{LONG_WAIT, Stage};
 use epaxos_protocol::terms::instance::Phase;
 

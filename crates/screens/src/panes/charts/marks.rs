@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::cells::theme::Theme;
 use crate::widgets::draw::offers::columns;
+use crate::widgets::frame::Frame;
 use epaxos_observe::metrics::series::Mark;
 
 /// A mark and its column.

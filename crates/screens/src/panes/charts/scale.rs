@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
 
 use crate::cells::text;
 use crate::cells::theme::Theme;
+use crate::widgets::frame::Frame;
 pub(crate) use epaxos_observe::text::time::short_time;
 
 /// The columns to the left of a chart.

@@ -2,7 +2,6 @@
 //!
 //! Each kind is a column, so that the charts keep their height when a fault brings new kinds.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
@@ -10,6 +9,7 @@ use crate::cells::text;
 use crate::model::context::Context;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{counts, draw_lines};
+use crate::widgets::frame::Frame;
 use epaxos_protocol::terms::instance::Phase;
 use epaxos_protocol::terms::message::MessageKind;
 

@@ -2,12 +2,12 @@
 
 use std::f64::consts::TAU;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect, Size};
 use ratatui::style::Style;
 
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::{Point, between};
+use crate::widgets::frame::Frame;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::quorum::ReplicaSet;
 

@@ -1,6 +1,5 @@
 //! The box of a replica: its command, the quorums that it collects, and its next timer.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::symbols;
@@ -14,6 +13,7 @@ use crate::model::context::lesson_step::Quiz;
 use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{command_name, dependencies, members};
+use crate::widgets::frame::Frame;
 use epaxos_observe::view::InstanceView;
 use epaxos_protocol::event::TimerKind;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -67,10 +67,10 @@ impl Card<'_> {
             below = lines.first().cloned();
         }
         let mut block = Block::bordered().border_type(BorderType::Rounded).border_style(border);
-        if cx.surface.shapes.are_wanted() {
+        if frame.wants_shapes() {
             let phase = featured.map(|(_, instance)| theme.phase(instance.phase));
             let style = self.state().map(|(_, style)| style).or(phase).unwrap_or(border);
-            cx.surface.shapes.add(Shape::frame(area, style));
+            frame.add_shape(Shape::frame(area, style));
             block = block.border_set(symbols::border::EMPTY);
         }
         let block = block.title(name).title_bottom(below.unwrap_or_default());

@@ -10,6 +10,7 @@ use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::Marker;
 use crate::widgets::draw::phases::kind_style;
+use crate::widgets::frame::Frame;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_protocol::terms::id::MessageId;
 
@@ -94,11 +95,11 @@ pub(super) fn at(cell: Position, map: &Map, discs: &[Disc]) -> Option<MessageId>
 
 impl Disc<'_> {
     /// A request is filled, and a reply is hollow.
-    pub(crate) fn draw(self, map: &Map, cx: &Context) {
+    pub(crate) fn draw(self, frame: &mut Frame, map: &Map, cx: &Context) {
         let Marker { id, kind, link, .. } = *self.marker;
         let centre = map.place(self.centre);
         if self.marker.is_background(cx) {
-            return cx.surface.shapes.add(Shape::line("dot", &[centre], cx.theme().dim()));
+            return frame.add_shape(Shape::line("dot", &[centre], cx.theme().dim()));
         }
         let style = kind_style(cx.theme(), kind);
         let [disc, letter] = if kind.name().ends_with("Reply") {
@@ -107,10 +108,10 @@ impl Disc<'_> {
             ["disc", "letter inverse"]
         };
         if cx.chosen_input() == Some(PendingInput::Deliver(id)) {
-            cx.surface.shapes.add(Shape::line("halo", &[centre], cx.theme().accent()));
+            frame.add_shape(Shape::line("halo", &[centre], cx.theme().accent()));
         }
-        cx.surface.shapes.add(Shape::pointer(disc, centre, map.place(map.point(link.to)), style));
-        cx.surface.shapes.add(Shape::text(
+        frame.add_shape(Shape::pointer(disc, centre, map.place(map.point(link.to)), style));
+        frame.add_shape(Shape::text(
             letter,
             id.to_string(),
             kind.name()[..1].to_owned(),
@@ -119,7 +120,7 @@ impl Disc<'_> {
         ));
         if let Some((name, cells)) = self.name {
             let at = [f64::from(cells.x) + f64::from(cells.width) / 2.0, f64::from(cells.y) + 0.5];
-            cx.surface.shapes.add(Shape::text("name", id.to_string(), name, at, style));
+            frame.add_shape(Shape::text("name", id.to_string(), name, at, style));
         }
     }
 }

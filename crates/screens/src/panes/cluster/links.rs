@@ -1,6 +1,5 @@
 //! Draws the links and their cuts.
 
-use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::style::{Color, Style};
 use ratatui::symbols;
@@ -13,6 +12,7 @@ use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::between;
 use crate::panes::cluster::traffic::{Marker, cut_at};
 use crate::widgets::draw::phases::kind_style;
+use crate::widgets::frame::Frame;
 use epaxos_observe::network::links::LinkId;
 
 /// Draws the links. Those between the sides of a partition are absent, and any other cut breaks its link once.
@@ -31,9 +31,9 @@ pub(super) fn render(
     };
     let links: Vec<LinkId> = LinkId::all(map.points.len()).filter(exists).collect();
     let strokes = strokes(&links, markers, selected, cx);
-    if cx.surface.shapes.are_wanted() {
+    if frame.wants_shapes() {
         for stroke in strokes {
-            cx.surface.shapes.add(stroke.shape(map));
+            frame.add_shape(stroke.shape(map));
         }
     } else {
         render_dots(frame, map, &strokes);

@@ -1,12 +1,12 @@
 //! Where the replicas stand in an area, and how much room each one has.
 
-use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 use ratatui::widgets::Clear;
 
 use crate::model::context::Context;
 use crate::panes::cluster::places::{Point, between};
+use crate::widgets::frame::Frame;
 use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::terms::id::ReplicaId;
 

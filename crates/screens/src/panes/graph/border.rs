@@ -1,6 +1,5 @@
 //! The words on the frame of the picture: what it leaves out, and what its lines mean.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
@@ -9,6 +8,7 @@ use crate::cells::graph::picture::{GraphPicture, Omissions, PlacedNode, Shape};
 use crate::cells::graph::surroundings::{Stub, StubReason};
 use crate::cells::text;
 use crate::model::context::Context;
+use crate::widgets::frame::Frame;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::edges::{EdgeLimits, dependencies};
 use epaxos_observe::view::interference::AccessedKeys;

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::sync::OnceLock;
 
-use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::Line;
 
@@ -22,6 +21,8 @@ use crate::model::context::following::Following;
 use crate::model::context::{Context, Severity};
 use crate::panes::graph::{border, key_frame};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, room_for_remark, welcome};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::Placement;
 use crate::widgets::pane_context::PaneContext;
 use epaxos_protocol::terms::command::Key;
@@ -186,7 +187,7 @@ impl GraphDiagram {
     }
 
     /// Draws the picture and its frame.
-    pub(crate) fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+    pub(crate) fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let observer = cx.selection.observer.filter(|_| !cx.view().config.external);
         let at = observer.map(|observer| format!(" at {observer}")).unwrap_or_default();
@@ -206,8 +207,10 @@ impl GraphDiagram {
         let picture = self.picture(size(place), cx);
         let area = place.rows(0);
         let is_told = paint(&picture, frame.buffer_mut(), area, theme, cx.settings.ascii);
-        if cx.surface.shapes.are_wanted() {
-            replace_edges(&picture, frame.buffer_mut(), area, theme, &cx.surface.shapes);
+        if frame.wants_shapes() {
+            for edge in replace_edges(&picture, frame.buffer_mut(), area, theme) {
+                frame.add_shape(edge);
+            }
         }
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
         let room = room_for_remark(place, cx, &title, hold);

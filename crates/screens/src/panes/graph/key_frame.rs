@@ -1,6 +1,5 @@
 //! The lanes of the keys in their frame: the names of its two sides, and what the picture leaves out.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
@@ -9,6 +8,7 @@ use crate::cells::graph::key_lanes::KeyLanes;
 use crate::cells::text;
 use crate::model::context::Context;
 use crate::widgets::draw::framed;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::Placement;
 use epaxos_observe::text::count::counted;
 

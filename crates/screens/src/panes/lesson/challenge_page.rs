@@ -1,6 +1,5 @@
 //! Draws a challenge: a text that scrolls, and below it the goal, the moves and the offers.
 
-use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -14,11 +13,13 @@ use crate::command::offer::{Offer, OfferAction};
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
+use crate::key_route::KeyHolder;
 use crate::model::context::Context;
 use crate::model::context::challenge::{ActiveChallenge, fewest_moves, verdict};
-use crate::model::context::key_route::KeyHolder;
 use crate::panes::lesson::page::HAND_IN;
 use crate::widgets::draw::{draw_lines, framed, markup, offers};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::Placement;
 use crate::widgets::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use epaxos_core::challenge::CHALLENGES;
@@ -38,7 +39,7 @@ pub(super) struct ChallengePage {
 }
 
 impl ChallengePage {
-    pub(crate) fn of(active: &ActiveChallenge, cx: &Context, columns: usize) -> Self {
+    pub(crate) fn of(active: &ActiveChallenge, cx: &DrawContext, columns: usize) -> Self {
         let paragraphs = match &active.rescue {
             Some(rescue) => of_rescue(active, rescue, cx),
             None => paragraphs(active, cx),
@@ -81,7 +82,7 @@ pub(super) fn render(
     place: Placement,
     active: &ActiveChallenge,
     offset: usize,
-    cx: &Context,
+    cx: &DrawContext,
 ) {
     let page = ChallengePage::of(active, cx, place.rows(0).width.into());
     let shown = page.text_rows(place.height(0)).min(page.text.len());
@@ -109,7 +110,7 @@ pub(super) fn render(
 }
 
 /// Returns the same page for a web page. There, each possible move is an offer, so a player needs no pane.
-pub(super) fn blocks(active: &ActiveChallenge, cx: &Context) -> Vec<Block> {
+pub(super) fn blocks(active: &ActiveChallenge, cx: &DrawContext) -> Vec<Block> {
     let page = ChallengePage::of(active, cx, UNWRAPPED);
     let mut blocks = vec![
         Block::text(BlockKind::Title, title(active)),
@@ -279,7 +280,7 @@ fn labelled(label: &str, items: Vec<Span>, cx: &Context, columns: usize) -> Vec<
 }
 
 /// Returns what the user can do besides single moves.
-fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
+fn own_offers(active: &ActiveChallenge, cx: &DrawContext) -> Vec<Offer> {
     let onward = (CourseAction::Next.into(), active.onward().label());
     let again = (PastAction::Start.into(), "start again");
     let rest = (Action::STEP_ALL, "deliver all");

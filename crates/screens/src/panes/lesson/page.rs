@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -18,12 +17,14 @@ use crate::command::offer::{Offer, OfferAction};
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::command::row::Row;
+use crate::key_route::KeyHolder;
 use crate::model::context::Context;
 use crate::model::context::challenge::fewest_moves;
 use crate::model::context::course::active::ActiveLesson;
 use crate::model::context::course::list::{Lessons, ListRow, Listed};
-use crate::model::context::key_route::KeyHolder;
 use crate::widgets::draw::{draw_lines, framed, legend, markup, offers, row_of};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::Placement;
 use crate::widgets::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
@@ -112,7 +113,7 @@ pub(super) fn render(
     place: Placement,
     lessons: &Lessons,
     offset: usize,
-    cx: &Context,
+    cx: &DrawContext,
 ) {
     let inside = place.rows(0);
     let mut page = of(lessons, cx, usize::from(inside.width));
@@ -147,12 +148,12 @@ pub(super) fn render(
         let own = cells(lines);
         // The letter follows the place of the mark.
         frame.buffer_mut().set_style(split(own, 3).0, cx.theme().accent());
-        cx.surface.offers.add(offer, own);
+        frame.add_offer(offer, own);
     }
 }
 
 /// Returns the same page as [`render`] draws, for a web page.
-pub(super) fn blocks(lessons: &Lessons, active: &ActiveLesson, cx: &Context) -> Vec<Block> {
+pub(super) fn blocks(lessons: &Lessons, active: &ActiveLesson, cx: &DrawContext) -> Vec<Block> {
     let page = of(lessons, cx, UNWRAPPED);
     let title = format!("Lesson {}: {}", active.index + 1, active.lesson.title);
     let mut blocks = vec![
@@ -228,7 +229,7 @@ fn standing(active: &ActiveLesson) -> String {
 }
 
 /// Returns the whole text, in lines of at most `columns`.
-pub(super) fn of(lessons: &Lessons, cx: &Context, columns: usize) -> Page {
+pub(super) fn of(lessons: &Lessons, cx: &DrawContext, columns: usize) -> Page {
     match lessons.shown() {
         None => list(cx, lessons, columns),
         Some(active) => match active.step() {
@@ -254,7 +255,7 @@ fn hanging(sign: &str, words: &str, columns: usize, style: Style) -> Vec<Line<'s
 }
 
 /// Only this pane binds the commands of a lesson, so they have no keys while another one has the focus.
-fn offer(cx: &Context, command: CourseAction, label: &str) -> Offer {
+fn offer(cx: &DrawContext, command: CourseAction, label: &str) -> Offer {
     cx.offer_in_pane(true, command, label)
 }
 
@@ -271,7 +272,7 @@ fn headed(cx: &Context, heading: &str, title: &str, columns: usize) -> Vec<Line<
 }
 
 /// Returns a step: its text, the commands with their output, the question, and the keys.
-fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: usize) -> Page {
+fn step_page(cx: &DrawContext, active: &ActiveLesson, step: &LessonStep, columns: usize) -> Page {
     let theme = cx.theme();
     // A narrow pane has no rows to repeat the title.
     let mut lines = if active.page > 0 && columns < WIDE {
@@ -325,7 +326,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
 }
 
 /// The letters answer only while this pane has the keys.
-fn how_to_answer(cx: &Context) -> &'static str {
+fn how_to_answer(cx: &DrawContext) -> &'static str {
     match offer(cx, CourseAction::Answer(0), "").keys.len() {
         _ if cx.front_end().is_in_browser() => "Choose an answer.",
         1 => "Click a choice, or press its letter.",
@@ -368,7 +369,7 @@ fn done(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'static
 /// Adds the choices. After an answer, it marks the right ones and adds the explanation.
 fn add_choices(
     page: &mut Page,
-    cx: &Context,
+    cx: &DrawContext,
     question: &LessonQuestion,
     answered: Option<usize>,
     columns: usize,
@@ -406,7 +407,7 @@ fn add_choices(
 }
 
 /// Returns the last page: the score and the answers.
-fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -> Page {
+fn end(cx: &DrawContext, lessons: &Lessons, active: &ActiveLesson, columns: usize) -> Page {
     let theme = cx.theme();
     let questions = active.lesson.questions();
     let score = format!("The end. Your score: {} of {questions}", active.score());
@@ -483,7 +484,7 @@ fn results(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'sta
 }
 
 /// Returns the list of lessons, with a summary of the selected one.
-fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
+fn list(cx: &DrawContext, lessons: &Lessons, columns: usize) -> Page {
     let theme = cx.theme();
     let row = |(place, row): (usize, ListRow)| {
         let selected = place == lessons.place;

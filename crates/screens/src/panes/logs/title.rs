@@ -1,6 +1,5 @@
 //! The frame of the logs. Its words stay the same while commands come and go.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
 
@@ -12,13 +11,15 @@ use crate::model::context::lesson_step::Quiz;
 use crate::panes::logs::bounds;
 use crate::panes::logs::conflicts::MARK;
 use crate::widgets::draw::{Hold, framed_view, legend, members, room_for_remark};
+use crate::widgets::draw_context::DrawContext;
+use crate::widgets::frame::Frame;
 use crate::widgets::pane::Placement;
 use epaxos_analysis::check::Property;
 use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Draws the frame, and explains the letters and the marks of the entries unless the logs are empty.
-pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &Context) {
+pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &DrawContext) {
     let hold = Hold::of_selection(cx);
     let room = room_for_remark(place, cx, TITLE, hold);
     let problem = problem(cx, room).map(|problem| text::cut(&problem, room));

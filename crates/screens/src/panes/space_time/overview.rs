@@ -1,6 +1,5 @@
 //! The diagram with hundreds of events at once: a sloping line for each message.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Color;
 use ratatui::symbols::Marker;
@@ -9,6 +8,7 @@ use ratatui::widgets::canvas::{Canvas, Line};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::End;
 use crate::panes::space_time::rows::OVERVIEW_EVENTS;
+use crate::widgets::frame::Frame;
 use epaxos_observe::causality::CausalOrder;
 use epaxos_observe::events::cluster_event::StepInput;
 

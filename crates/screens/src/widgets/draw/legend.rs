@@ -1,6 +1,5 @@
 //! Legends on an edge of a pane's frame.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
@@ -8,6 +7,7 @@ use ratatui::widgets::Clear;
 use crate::cells::area::take_bottom;
 use crate::cells::theme::Theme;
 use crate::widgets::draw::phases::COUNTED;
+use crate::widgets::frame::Frame;
 use epaxos_protocol::terms::instance::Phase;
 
 /// Draws a legend at the right end of the lower edge, if it fits.

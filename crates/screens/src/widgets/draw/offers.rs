@@ -1,6 +1,5 @@
 //! Draws offers, and registers them for clicks. The accent colour marks the key, or else the label.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
@@ -8,6 +7,7 @@ use crate::cells::area::split;
 use crate::cells::text;
 use crate::command::offer::Offer;
 use crate::model::context::Context;
+use crate::widgets::frame::Frame;
 
 /// Returns the columns that an offer takes in a row, with the gap after it.
 pub(crate) fn width(offer: &Offer) -> usize {
@@ -67,7 +67,7 @@ fn register(frame: &mut Frame, area: Rect, offer: Offer, cx: &Context) {
     let keys = columns(&offer.shown_keys());
     let marked = if keys == 0 { area } else { split(area, keys).0 };
     frame.buffer_mut().set_style(marked, cx.theme().accent());
-    cx.surface.offers.add(offer, area);
+    frame.add_offer(offer, area);
 }
 
 /// Returns the width of a text.

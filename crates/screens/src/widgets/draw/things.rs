@@ -8,12 +8,13 @@ use crate::model::context::{Context, reach};
 use crate::widgets::draw::values;
 use crate::widgets::draw::values::KEY;
 use crate::widgets::draw::{situation, welcome};
+use crate::widgets::draw_context::DrawContext;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::terms::id::ReplicaId;
 
 /// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.
-pub(crate) fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
+pub(crate) fn offers(thing: Thing, cx: &DrawContext) -> (String, Vec<Offer>) {
     match thing {
         Thing::Link(_) if cx.challenge_in_force().is_some() => Default::default(),
         Thing::Replica(id) => (id.to_string(), of_replica(id, cx)),
@@ -36,7 +37,7 @@ pub(crate) fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
 
 /// The row of these offers ends at the edge of the screen. The timer comes and goes, so it stands first,
 /// where it moves no other offer.
-fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
+fn of_replica(id: ReplicaId, cx: &DrawContext) -> Vec<Offer> {
     if let Some(active) = cx.challenge_in_force() {
         let own = active.possible.iter().filter(|line| line.ends_with(&id.to_string()));
         return own.map(|line| Offer::line(line)).collect();
@@ -87,7 +88,7 @@ fn of_link(link: LinkId, cx: &Context) -> Vec<Offer> {
 }
 
 /// Returns what a person can try next, the most important step first.
-pub(crate) fn next_steps(cx: &Context) -> Vec<Offer> {
+pub(crate) fn next_steps(cx: &DrawContext) -> Vec<Offer> {
     if cx.kind.is_course() {
         return Vec::new();
     }

@@ -1,6 +1,5 @@
 //! The first screen: what this is, and a few things to do with an empty cluster.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
@@ -12,6 +11,7 @@ use crate::model::context::failed_test::shows_only_messages;
 use crate::model::context::showing::Showing;
 use crate::model::context::{Context, reach};
 use crate::widgets::draw::draw_lines;
+use crate::widgets::frame::Frame;
 use crate::widgets::prose::Block;
 use epaxos_observe::view::View;
 
@@ -101,7 +101,7 @@ fn render_column(frame: &mut Frame, area: Rect, invitations: &[Invitation], cx: 
             row.push_span(effect.as_str());
         }
         frame.render_widget(row, cells);
-        cx.surface.offers.add(Offer::line(line), cells);
+        frame.add_offer(Offer::line(line), cells);
     }
 }
 

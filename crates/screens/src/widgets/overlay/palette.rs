@@ -198,7 +198,7 @@ impl Palette {
         allows: impl Fn(&Action) -> bool,
     ) -> Self {
         let contexts: Vec<_> = contexts.into_iter().collect();
-        let to_panes = cx.key(KeyContext::Prompt, EditKey::Back);
+        let to_panes = cx.settings.keys.key(KeyContext::Prompt, &EditKey::Back.into());
         let to_panes = contexts.contains(&KeyContext::Prompt).then_some(to_panes);
         let mut listed: Vec<(Place, PaletteEntry)> = Vec::new();
         let bindings = contexts.into_iter().flat_map(|context| cx.settings.keys.of(context));

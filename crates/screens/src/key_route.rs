@@ -9,7 +9,7 @@ use crate::command::pane_key::EditKey;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::input::{KeyCode, KeyEvent};
-use crate::model::context::settings::MonitorSettings;
+use crate::model::context::MonitorSettings;
 
 /// The part of the screen that has the keys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,6 +43,16 @@ pub(crate) struct WindowAtPrompt {
 
 /// Ends the input at an empty prompt, as in a shell. In a line, it deletes a character.
 pub(crate) const END_OF_INPUT: KeyPress = ctrl('d');
+
+impl MonitorSettings {
+    /// Returns the command of a key in the first of `contexts` that binds it. On a keyboard with
+    /// another script, the position of the key counts, not the character.
+    pub(crate) fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<Action> {
+        let english = || key.in_english(&self.keyboard);
+        let bound = self.keys.command(key, contexts);
+        bound.or_else(|| self.keys.command(english()?, contexts))
+    }
+}
 
 impl KeyRoute {
     /// Returns the command of a key, if the window above the prompt gets it.
