@@ -186,7 +186,7 @@ fn place(cx: &Context, wide: bool) -> Option<String> {
         (Showing::Past, true) => "LOOKING BACK".to_owned(),
         (Showing::Recording, true) => "RECORDED".to_owned(),
         (Showing::Past | Showing::Recording, false) => "BACK".to_owned(),
-        (Showing::Branch, _) if cx.timeline.is_of_lesson(branch) => "LESSON".to_owned(),
+        (Showing::Branch, _) if cx.course.is_lesson_branch(branch) => "LESSON".to_owned(),
         (Showing::Branch, true) => format!("BRANCH {name}"),
         (Showing::Branch, false) => name.clone(),
     };

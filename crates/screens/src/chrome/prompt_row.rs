@@ -132,7 +132,7 @@ pub(crate) fn suggestion(app: &App) -> String {
         _ if of_selection(app).is_some() => {
             return format!("proposals go to {}", cx.selection.target);
         }
-        _ if cx.timeline.change_starts_branch() => "a command here starts a simulated branch",
+        _ if cx.change_starts_branch() => "a command here starts a simulated branch",
         _ if !cx.showing().is_live() => "commands go to this simulated branch",
         _ => {
             let (advice, line) = hint(app);

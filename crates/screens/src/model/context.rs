@@ -180,12 +180,33 @@ impl Context {
         match &self.course.challenge {
             Some(active) if active.shows_own_moves() => Showing::Challenge,
             Some(_) => Showing::Solution,
-            None if self.timeline.is_in_lesson() => Showing::Lesson(self.timeline.quiz),
+            None if self.is_in_lesson() => Showing::Lesson(self.course.quiz()),
             None if replay.branch != BranchId::MAIN => Showing::Branch,
             None if self.timeline.is_live() => Showing::Past,
             None if self.kind.is_course() && self.timeline.branch().is_empty() => Showing::Lessons,
             None => Showing::Recording,
         }
+    }
+
+    /// Whether the displayed position belongs to the present step of the lesson.
+    pub fn is_in_lesson(&self) -> bool {
+        self.course.step().is_some_and(|step| step.contains(self.timeline.position()))
+    }
+
+    /// Whether the displayed position is the result of that step.
+    pub(crate) fn is_after_lesson_step(&self) -> bool {
+        self.course.step().is_some_and(|step| step.end() == self.timeline.position())
+    }
+
+    /// Whether a branch is read-only: the run itself, that of the lesson, and a solution.
+    pub(crate) fn is_protected(&self, branch: BranchId) -> bool {
+        branch == BranchId::MAIN || self.course.is_authored(branch)
+    }
+
+    /// Whether a command for the cluster would start a branch here.
+    pub(crate) fn change_starts_branch(&self) -> bool {
+        let replay = self.timeline.replay.as_ref();
+        replay.is_some_and(|replay| self.is_protected(replay.branch) || !self.timeline.is_at_end())
     }
 
     /// Returns what the displayed cluster waits for.

@@ -134,6 +134,6 @@ fn the_words_of_the_player_start_no_branch() {
     for (line, plays) in [("pause", false), ("play", true), ("stop", false)] {
         viewer.enter(line);
         assert_eq!(is_playing(&viewer), plays, "{line}");
-        assert!(viewer.user.app.context().timeline.is_in_lesson(), "{line}");
+        assert!(viewer.user.app.context().is_in_lesson(), "{line}");
     }
 }

@@ -121,7 +121,7 @@ fn a_command_leaves_the_lesson_and_a_key_returns_to_it() {
     assert_shows(&user, "You are on your own branch, alt2.");
     user.press("1 n n");
     assert_eq!(user.shown(), Screen::Overview);
-    assert!(!user.app.context().timeline.is_in_lesson());
+    assert!(!user.app.context().is_in_lesson());
     user.press("9");
     assert_eq!((user.shown(), user.app.context().timeline.position()), (Screen::Lesson, at));
     // This also holds at the last step, which has no recorded successor.
@@ -141,7 +141,7 @@ fn a_command_leaves_the_lesson_and_a_key_returns_to_it() {
     user.press("Enter :");
     user.type_in("delete-branch fast-path");
     user.press("Enter Esc L");
-    assert!(user.app.context().timeline.is_in_lesson(), "{}", user.text());
+    assert!(user.app.context().is_in_lesson(), "{}", user.text());
 }
 
 #[test]

@@ -81,7 +81,7 @@ fn long_every_step_of_every_lesson_has_its_whole_text_and_a_link_to_it() {
             }
             let received = open(&user.app.monitor().link().unwrap());
             assert_eq!(received.app.context().lesson().unwrap().page, index);
-            assert!(received.app.context().timeline.is_in_lesson(), "{number}.{index}");
+            assert!(received.app.context().is_in_lesson(), "{number}.{index}");
             if let Some(question) = &step.question {
                 press(
                     &mut user,

@@ -55,7 +55,7 @@ pub(super) fn execute_on_branch(cx: &mut Context, command: &ScriptCommand) -> Re
         cx.timeline.run_tree.check_reproducible()?;
     }
     check_size(command, cx.view())?;
-    if cx.timeline.change_starts_branch() && !command.is_read_only() {
+    if cx.change_starts_branch() && !command.is_read_only() {
         if let Some(output) = try_without_branch(cx, command)? {
             cx.show_result(command.to_string(), Ok(output));
             return Ok(());

@@ -59,7 +59,7 @@ pub(super) fn play_move(cx: &mut Context, command: &ScriptCommand) -> Result<(),
     if attempt.is_solved() && !attempt.is_watched() {
         active.new_win = Some(attempt.clone());
     }
-    if cx.timeline.change_starts_branch() {
+    if cx.change_starts_branch() {
         begin_branch(cx, None)?;
     }
     cx.feedback.clear_message();
@@ -94,7 +94,10 @@ pub(crate) fn show_solution(cx: &mut Context) {
     let Some(active) = &cx.course.challenge else { return };
     let first = active.first_move();
     let steps = active.solution.steps(first);
-    cx.timeline.solution = show_steps(cx, cx.timeline.position().0, first, steps, first);
+    let branch = show_steps(cx, cx.timeline.position().0, first, steps, first);
+    if let Some(active) = &mut cx.course.challenge {
+        active.solution_branch = branch;
+    }
     cx.playback.rate = PRESENTATION_RATE;
 }
 

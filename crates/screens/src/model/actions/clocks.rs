@@ -67,7 +67,7 @@ pub(crate) fn extend_charts(cx: &mut Context, passed: Duration) {
 /// Pauses the branch after a goal or a breakpoint.
 pub(super) fn pause_branch(cx: &mut Context) {
     let (branch, _) = cx.timeline.position();
-    if cx.timeline.is_protected(branch) || !cx.timeline.is_at_end() {
+    if cx.is_protected(branch) || !cx.timeline.is_at_end() {
         return;
     }
     let Some(replay) = &mut cx.timeline.replay else { return };

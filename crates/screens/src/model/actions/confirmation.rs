@@ -51,7 +51,7 @@ impl Context {
         let steps = matches!(action, &Action::STEP_ALL | Action::Player(_));
         let changes_past = matches!(harm, Harm::Write | Harm::Delay | Harm::Fault)
             && !steps
-            && self.timeline.change_starts_branch();
+            && self.change_starts_branch();
         if changes_past { Harm::Branch } else { harm }
     }
 

@@ -9,8 +9,8 @@ use crate::model::context::{Context, Navigation};
 impl Context {
     /// Returns the film of the step that the screen shows, if it can play.
     pub(crate) fn film(&self) -> Option<&StepFilm> {
-        let film = self.timeline.film.as_deref()?;
-        (self.timeline.is_in_lesson() && self.has_real_time() && !film.is_empty()).then_some(film)
+        let film = self.course.step()?;
+        (self.is_in_lesson() && self.has_real_time() && !film.is_empty()).then_some(film)
     }
 
     /// Whether the screen shows a step of a lesson before its end, playing or paused.
@@ -37,7 +37,9 @@ pub(super) fn play_film(cx: &mut Context) {
         if jump(cx, cx.timeline.position().0, film.start).is_err() {
             return;
         }
-        cx.timeline.film.iter_mut().for_each(|film| film.now = 0.0);
+        if let Some(film) = cx.course.step_mut() {
+            film.now = 0.0;
+        }
     }
     cx.feedback.clear_message();
     cx.playback.on = true;
@@ -49,7 +51,7 @@ pub(crate) fn run_film(cx: &mut Context) {
     if !cx.is_film_playing() {
         return;
     }
-    let Some((film, now)) = cx.timeline.film.as_mut().zip(cx.clock) else { return };
+    let Some((film, now)) = cx.course.step_mut().zip(cx.clock) else { return };
     let elapsed = now.saturating_sub(cx.playback.last.replace(now).unwrap_or(now));
     film.advance(elapsed.mul_f64(cx.playback.factor()));
     let due = film.position();
@@ -68,9 +70,8 @@ pub(crate) fn run_film(cx: &mut Context) {
 
 /// Shows the result of the step at once.
 pub(crate) fn finish_film(cx: &mut Context) {
-    let Some((film, (branch, end))) = cx.timeline.film.as_mut().zip(cx.timeline.lesson) else {
-        return;
-    };
+    let Some(film) = cx.course.step_mut() else { return };
+    let (branch, end) = film.end();
     film.now = f64::INFINITY;
     let result = film.result.clone();
     let subject = film.subject();

@@ -139,8 +139,8 @@ pub(super) fn show_page(cx: &mut Context, page: usize) {
     if active.is_complete() {
         entry.score = Some(active.score());
     }
-    let (branch, film) = active.film();
-    cx.timeline.set_lesson_step(branch, film);
+    let film = active.film();
+    cx.course.set_step(film);
     finish_film(cx);
     // The page explains the step. A sentence about its last event would cover the lowest rows.
     cx.feedback.clear_message();
@@ -151,7 +151,7 @@ pub(super) fn show_page(cx: &mut Context, page: usize) {
 pub(crate) fn return_to_lesson(cx: &mut Context) {
     cx.navigate(Navigation::Lesson);
     if let Some(page) = cx.lesson().map(|active| active.page)
-        && !cx.timeline.is_after_lesson_step()
+        && !cx.is_after_lesson_step()
     {
         show_page(cx, page);
     }
@@ -165,7 +165,7 @@ pub(crate) fn go_on(cx: &mut Context) {
         Some(_) if !cx.showing().is_lesson() => return_to_lesson(cx),
         // A paused film goes on step by step.
         Some(_) if cx.is_within_film() && !cx.playback.on => {
-            if cx.timeline.is_after_lesson_step() {
+            if cx.is_after_lesson_step() {
                 finish_film(cx);
             } else {
                 control_player(cx, PlayerAction::Step);
@@ -266,7 +266,7 @@ pub(crate) fn choose_challenge(cx: &mut Context, index: usize) {
 
 /// Gives the next help for the challenge, or goes on after a win.
 fn continue_challenge(cx: &mut Context) {
-    let Course { lessons: Some(lessons), challenge: Some(active) } = &mut cx.course else {
+    let Course { lessons: Some(lessons), challenge: Some(active), .. } = &mut cx.course else {
         return;
     };
     match active.onward() {
@@ -283,10 +283,12 @@ fn continue_challenge(cx: &mut Context) {
     }
 }
 
-/// Records the progress in the lesson, and what it still asks.
+/// Records the progress in the lesson, and lets the film of its step follow the displayed position.
 pub(crate) fn sync_lesson(cx: &mut Context) {
     if let Some(active) = cx.course.lessons.as_ref().and_then(Lessons::shown) {
         active.record(cx.settings.lessons.entry(active.lesson.title.clone()).or_default());
-        cx.timeline.quiz = active.quiz();
+    }
+    if let Some(film) = cx.course.step_mut() {
+        film.follow(cx.timeline.position().1);
     }
 }

@@ -21,9 +21,9 @@ use epaxos_core::script::command::{NetworkChange, ScriptCommand, StepCount};
 impl Context {
     pub(crate) fn ahead(&self) -> Ahead {
         // After a page back, the lesson's run has the steps of the later pages.
-        if self.has_next_step() && !self.timeline.is_after_lesson_step() {
+        if self.has_next_step() && !self.is_after_lesson_step() {
             Ahead::RecordedSteps
-        } else if self.timeline.change_starts_branch() {
+        } else if self.change_starts_branch() {
             Ahead::Nothing
         } else if self.challenge_in_force().is_some() {
             Ahead::Deliveries

@@ -96,7 +96,7 @@ pub(crate) fn request_preview(cx: &mut Context) {
         PendingInput::Deliver(id) => cx.view().in_flight.get(id).map(|flight| flight.envelope.to),
         PendingInput::Wake(replica) => Some(replica),
     };
-    let Some(replica) = receiver.filter(|_| !cx.timeline.is_in_lesson()) else { return };
+    let Some(replica) = receiver.filter(|_| !cx.is_in_lesson()) else { return };
     let replica = cx.view().replica(replica);
     // In a running cluster, a prediction is outdated immediately. The ticks discard it, which
     // leads to a new request.

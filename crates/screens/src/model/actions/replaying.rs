@@ -165,10 +165,10 @@ fn advance_one(cx: &mut Context, advance: &mut BranchAdvance) -> Result<bool, St
     let goes_on = |replay: &Replay| {
         replay.can_move() || advance.goal.is_some() && replay.next_timer().is_some()
     };
-    if cx.timeline.is_protected(branch) && cx.timeline.replay.as_deref().is_some_and(goes_on) {
+    if cx.is_protected(branch) && cx.timeline.replay.as_deref().is_some_and(goes_on) {
         begin_branch(cx, None)?;
     }
-    let is_open = !cx.timeline.change_starts_branch();
+    let is_open = !cx.change_starts_branch();
     let Some(replay) = &mut cx.timeline.replay else { return Ok(false) };
     let view = replay.cluster.view();
     // The goal may need time to pass, and the end pauses the branch again.

@@ -20,7 +20,6 @@ use std::time::Duration;
 pub(crate) fn sync_derived(cx: &mut Context) {
     sync_lesson(cx);
     sync_challenge(cx);
-    cx.timeline.sync_film();
     cx.derived.held.sync(cx.timeline.view());
     cx.derived.watching.sync(cx.timeline.view(), cx.timeline.switches);
     cx.selection.sync(cx.timeline.view());

@@ -26,6 +26,8 @@ pub(crate) struct ActiveChallenge {
     pub start: Attempt,
     /// The attempt after the author's solution.
     pub solution: Attempt,
+    /// The branch with its moves, once the user has asked for them.
+    pub solution_branch: Option<BranchId>,
     shows_solution: bool,
     /// The attempt at the displayed position, or why there is none.
     pub shown: Result<Attempt, String>,
@@ -49,6 +51,7 @@ impl ActiveChallenge {
         Ok(Self {
             name,
             solution: start.demonstration()?,
+            solution_branch: None,
             shows_solution: false,
             shown: Ok(start.clone()),
             start,
@@ -73,7 +76,7 @@ impl ActiveChallenge {
     /// Follows the displayed position. Returns whether it is a new one.
     pub(crate) fn judge(&mut self, timeline: &Timeline) -> bool {
         let position = timeline.position();
-        self.shows_solution = timeline.solution == Some(position.0);
+        self.shows_solution = self.solution_branch == Some(position.0);
         let is_new = self.judged.replace(position) != Some(position);
         if is_new && self.rescue.is_none() {
             self.shown = self.start.follow(&timeline.run_tree, position.0, position.1);
@@ -86,6 +89,7 @@ impl ActiveChallenge {
     pub(crate) fn reopen(&mut self) {
         self.rescue = None;
         self.judged = None;
+        self.solution_branch = None;
         self.shows_solution = false;
     }
 

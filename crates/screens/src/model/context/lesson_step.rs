@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::{instance_of, proposed_instance};
@@ -13,6 +14,8 @@ use epaxos_protocol::terms::id::{InstanceId, MessageId};
 
 /// When each step of the run happens, and how far the film has come.
 pub(crate) struct StepFilm {
+    /// The branch of the lesson.
+    branch: BranchId,
     /// The position before its first step.
     pub start: u64,
     /// The cluster after its last step.
@@ -38,7 +41,7 @@ pub(crate) enum Quiz {
 
 impl StepFilm {
     /// Plans the steps of a run from a position on, and stands at their end.
-    pub(crate) fn new(start: u64, result: SimulatedCluster) -> Self {
+    pub(crate) fn new(branch: BranchId, start: u64, result: SimulatedCluster) -> Self {
         let log = &result.view().log;
         let start = if log.len() > RUN_MAX { log.len() } else { start.max(log.truncated()) };
         let mut times: Vec<f64> = Vec::new();
@@ -62,7 +65,17 @@ impl StepFilm {
             free_from.insert(step.replica, time + PAUSE);
             times.push(time);
         }
-        Self { start, result, times, departures, arrivals, now: f64::INFINITY }
+        Self { branch, start, result, times, departures, arrivals, now: f64::INFINITY }
+    }
+
+    /// Returns the position after its last step.
+    pub(crate) fn end(&self) -> (BranchId, u64) {
+        (self.branch, self.result.view().log.len())
+    }
+
+    /// Whether a position of the run lies within it, or at one of its ends.
+    pub(crate) fn contains(&self, (branch, at): (BranchId, u64)) -> bool {
+        branch == self.branch && (self.start..=self.end().1).contains(&at)
     }
 
     pub(crate) fn is_empty(&self) -> bool {

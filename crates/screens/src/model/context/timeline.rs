@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::command::action::{Destination, StepRange};
-use crate::model::context::lesson_step::{Quiz, StepFilm};
 use crate::model::context::notice::Source;
 use crate::model::context::observed::{Observed, Origin};
 use crate::model::context::replay::Covered;
@@ -47,13 +46,6 @@ pub struct Timeline {
     pub(crate) last_step_start: Option<EntryId>,
     /// The last breakpoint hit, until the cluster continues.
     pub stopped: Option<BreakpointHit>,
-    /// The branch of the active lesson, and the position of its current step.
-    pub lesson: Option<(BranchId, u64)>,
-    /// The steps of the run that lead from the lesson's previous step to that position.
-    pub(crate) film: Option<Box<StepFilm>>,
-    pub(crate) quiz: Quiz,
-    /// The branch with the solution of the challenge, once the user has asked for it.
-    pub(crate) solution: Option<BranchId>,
 }
 
 impl Timeline {
@@ -70,10 +62,6 @@ impl Timeline {
             switches: 0,
             last_step_start: None,
             stopped: None,
-            lesson: None,
-            film: None,
-            quiz: Quiz::Over,
-            solution: None,
         }
     }
 
@@ -231,40 +219,9 @@ impl Timeline {
         self.live.is_some()
     }
 
-    /// Whether the displayed position belongs to the current step of the active lesson.
-    pub fn is_in_lesson(&self) -> bool {
-        let (shown, at) = self.position();
-        self.lesson.is_some_and(|(branch, end)| {
-            let start = self.film.as_ref().map_or(end, |film| film.start);
-            branch == shown && (start..=end).contains(&at)
-        })
-    }
-
-    /// Whether the displayed position is the result of that step.
-    pub(crate) fn is_after_lesson_step(&self) -> bool {
-        self.lesson == Some(self.position())
-    }
-
-    /// Whether a branch belongs to the active lesson.
-    pub(crate) fn is_of_lesson(&self, branch: BranchId) -> bool {
-        self.lesson.is_some_and(|(lesson, _)| lesson == branch)
-    }
-
     /// Whether the displayed position is the end of its branch.
     pub fn is_at_end(&self) -> bool {
         self.position().1 >= self.branch().len()
-    }
-
-    /// Whether a branch is read-only: the run itself, that of the active lesson, and a solution.
-    pub(crate) fn is_protected(&self, branch: BranchId) -> bool {
-        branch == BranchId::MAIN || self.is_of_lesson(branch) || self.solution == Some(branch)
-    }
-
-    /// Whether a command for the cluster would start a branch here.
-    pub(crate) fn change_starts_branch(&self) -> bool {
-        self.replay
-            .as_ref()
-            .is_some_and(|replay| self.is_protected(replay.branch) || !self.is_at_end())
     }
 
     /// Whether time alone will change the displayed branch.
@@ -324,24 +281,10 @@ impl Timeline {
         lines.collect()
     }
 
-    /// Makes a film the present step of the lesson.
-    pub(crate) fn set_lesson_step(&mut self, branch: BranchId, film: StepFilm) {
-        self.lesson = Some((branch, film.result.view().log.len()));
-        self.film = Some(Box::new(film));
-    }
-
     /// Ends the displayed replay. An open end of a branch is parked.
     pub(crate) fn leave_replay(&mut self, is_open_end: bool) {
         if let Some(replay) = self.replay.take().filter(|_replay| is_open_end) {
             self.parked = Some(((replay.branch, replay.at), Box::new(replay.cluster)));
-        }
-    }
-
-    /// Lets the film of a lesson follow the displayed position.
-    pub(crate) fn sync_film(&mut self) {
-        let (_, at) = self.position();
-        if let Some(film) = &mut self.film {
-            film.follow(at);
         }
     }
 

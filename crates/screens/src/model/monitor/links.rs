@@ -29,8 +29,8 @@ impl Monitor {
             return Ok(self.place());
         }
         let cx = &self.context;
-        let (branch, at) = match cx.timeline.lesson {
-            Some(result) if cx.is_film_playing() => result,
+        let (branch, at) = match cx.course.step() {
+            Some(step) if cx.is_film_playing() => step.end(),
             _ => cx.timeline.position(),
         };
         let fragment = link::fragment_of(&cx.timeline.run_tree, branch, at)?;

@@ -125,10 +125,10 @@ impl ActiveLesson {
         }
     }
 
-    /// Returns the branch of the lesson, and the film of the current step in it.
-    pub(crate) fn film(&self) -> (BranchId, StepFilm) {
+    /// Returns the film of the current step.
+    pub(crate) fn film(&self) -> StepFilm {
         let start = self.scenes[..self.page].last().map_or(0, Scene::at);
-        (self.branch, StepFilm::new(start, self.scene().cluster.clone()))
+        StepFilm::new(self.branch, start, self.scene().cluster.clone())
     }
 
     /// Goes to a page, and copies the steps up to it into the branch. Creates the branch at the
