@@ -150,7 +150,7 @@ impl StateFolder {
         if !cx.is_run_saved() {
             return Ok(false);
         }
-        let run = SavedRun::new(&cx.timeline.run_tree, &cx.timeline.bookmarks);
+        let run = SavedRun::new(cx.timeline.run_tree(), cx.timeline.bookmarks());
         let content =
             serde_json::to_vec(&run.map_err(anyhow::Error::msg).context("cannot save the run")?)?;
         // A lecture that was only shown needs no copy, which would remove another run.

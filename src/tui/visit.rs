@@ -107,7 +107,7 @@ impl Visit {
         let is_saved = folder.save(self.source, monitor, prompt, &self.start, chosen)?;
         let part = saved_part(monitor).map(|part| format!(" {part}")).unwrap_or_default();
         let mut sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
-        if let Some(place) = &monitor.context().timeline.place {
+        if let Some(place) = monitor.context().timeline.place() {
             let place = text(place.as_bytes());
             write!(
                 sentence,
@@ -134,7 +134,7 @@ pub(crate) fn write_hand_in(text: &str) -> Result<String, String> {
 
 /// Says which part of a run the monitor has, unless it has all.
 fn saved_part(monitor: &Monitor) -> Option<String> {
-    let main = monitor.context().timeline.run_tree.main();
+    let main = monitor.context().timeline.run_tree().main();
     Some(format!("only for its first {}, because {}", counted(main.len(), "step"), main.ended?))
 }
 
@@ -154,7 +154,7 @@ mod tests {
         let mut options = MonitorOptions { state, ..MonitorOptions::default() };
         let (visit, monitor) =
             Visit::begin(&mut options, ClusterConfig::new(3), FrontEnd::Terminal);
-        let mut tree = monitor.context().timeline.run_tree.clone();
+        let mut tree = monitor.context().timeline.run_tree().clone();
         let replica = ReplicaId(0);
         tree.add_step(
             BranchId::MAIN,

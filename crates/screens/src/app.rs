@@ -22,12 +22,12 @@ use crate::command::keys::KeyContext;
 use crate::command::line::Line;
 use crate::command::tab::KnownNames;
 use crate::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
-use crate::model::actions::following::sync_answer;
 use crate::model::context::RunKind;
-use crate::model::context::run_kind::Role;
-use crate::model::context::selection::Selection;
 use crate::model::context::{Context, MonitorSettings, Navigation, Severity};
+use crate::model::following::actions::sync_answer;
 use crate::model::monitor::Monitor;
+use crate::model::run_kind::Role;
+use crate::model::selection::Selection;
 use crate::panes::log::LogPane;
 use crate::screens::Screens;
 use crate::screens::layout::Layout;
@@ -328,7 +328,12 @@ impl App {
                 .into_iter()
                 .map(|(_, name)| name.to_owned())
                 .collect(),
-            branches: cx.timeline.run_tree.iter().map(|(_, branch)| branch.name.clone()).collect(),
+            branches: cx
+                .timeline
+                .run_tree()
+                .iter()
+                .map(|(_, branch)| branch.name.clone())
+                .collect(),
             runs: cx.settings.kept_runs.iter().cloned().collect(),
             ..KnownNames::of(cx.view())
         }

@@ -16,20 +16,20 @@ use crate::command::keys::KeyContext;
 use crate::command::keys::press::KeyPress;
 use crate::command::pane_key::PaneKey;
 use crate::input::KeyCode;
-use crate::model::actions::clocks::extend_charts;
-use crate::model::actions::clocks::run_branch;
-use crate::model::actions::demo::end_demo;
-use crate::model::actions::demo::pause_demo;
-use crate::model::actions::lesson_step::finish_film;
-use crate::model::actions::lesson_step::run_film;
-use crate::model::actions::live::on_reports;
-use crate::model::actions::preview::request_preview;
-use crate::model::actions::syncing::tick_run;
 use crate::model::context::RunKind;
 use crate::model::context::Severity;
-use crate::model::context::run_kind::Role;
+use crate::model::course::animation::actions::finish_film;
+use crate::model::course::animation::actions::run_film;
+use crate::model::demo::actions::end_demo;
+use crate::model::demo::actions::pause_demo;
+use crate::model::derived::sync::tick_run;
 use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
+use crate::model::reports::live::on_reports;
+use crate::model::requests::preview::actions::request_preview;
+use crate::model::run_kind::Role;
+use crate::model::timeline::clocks::extend_charts;
+use crate::model::timeline::clocks::run_branch;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::prompt::pasted_lines;
 use epaxos_observe::text::count::counted;
@@ -144,7 +144,7 @@ fn finish_film_for(app: &mut App, event: &ScreenEvent) -> bool {
         && command == Some(Action::Course(CourseAction::Next));
     let watches_on = command
         .is_some_and(|own| own.is_of_player() || matches!(own, Action::Pane(PaneKey::Go(_))));
-    if only_finishes || app.monitor.context.playback.on && !watches_on {
+    if only_finishes || app.monitor.context.playback.is_on() && !watches_on {
         finish_film(&mut app.monitor.context);
         app.settle();
     }

@@ -14,17 +14,17 @@ use crate::command::action::CourseAction;
 use crate::command::action::ScreenAction;
 use crate::command::front_end::FrontEnd;
 use crate::command::line::Line;
-use crate::model::actions::clocks::extend_charts;
-use crate::model::actions::live::on_reports;
-use crate::model::actions::run_until::check_until_idle;
-use crate::model::actions::run_until::give_up_goal;
-use crate::model::actions::syncing::sync_derived;
 use crate::model::context::RunKind;
-use crate::model::context::notice::AnswerNotice;
-use crate::model::context::notice::Notice;
 use crate::model::context::{Context, LessonProgress, Severity};
+use crate::model::derived::sync::sync_derived;
 use crate::model::effect::UiEffect;
+use crate::model::feedback::notice::AnswerNotice;
+use crate::model::feedback::notice::Notice;
+use crate::model::jobs::until::actions::check_until_idle;
+use crate::model::jobs::until::actions::give_up_goal;
 use crate::model::monitor::Monitor;
+use crate::model::reports::live::on_reports;
+use crate::model::timeline::clocks::extend_charts;
 use crate::model::wins::Wins;
 use crate::plain::course::{Told, steps};
 use crate::plain::turn::{Turn, Wait, check_room, describe_open};
@@ -297,7 +297,7 @@ impl PlainMonitor {
 
     /// Describes the proposals without an answer.
     fn open_proposals(&self) -> Option<String> {
-        describe_open(self.monitor.home()?.timeline.live.as_ref()?)
+        describe_open(self.monitor.home()?.timeline.live()?)
     }
 
     fn end_input(&mut self) {

@@ -141,7 +141,7 @@ impl Page {
         let timeline = &app.context().timeline;
         let is_kept = app.monitor().shows_own_steps() && timeline.branch().len() <= KEPT_STEPS_MAX;
         is_kept.then(|| {
-            format!("{} {:?} {}", timeline.switches, timeline.position(), app.monitor().place())
+            format!("{} {:?} {}", timeline.switches(), timeline.position(), app.monitor().place())
         })
     }
 

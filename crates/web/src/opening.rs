@@ -19,7 +19,7 @@ pub(crate) fn start_demo(visit: &mut Visit) {
     let app = visit.app();
     let cx = app.context();
     let is_empty =
-        cx.timeline.replay.is_none() && cx.view().log.is_empty() && !app.monitor().has_work();
+        cx.timeline.replay().is_none() && cx.view().log.is_empty() && !app.monitor().has_work();
     if is_empty && cx.view().conditions == first_conditions() {
         visit.play();
         visit.call(Monitor::start_demo);

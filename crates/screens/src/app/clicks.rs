@@ -10,7 +10,7 @@ use crate::command::line::Line;
 use crate::command::offer::{Offer, OfferAction};
 use crate::command::pane_key::EditKey;
 use crate::command::row::Row;
-use crate::model::actions::confirmation::{Source, confirm_input};
+use crate::model::confirmation::rule::{Source, confirm_input};
 use crate::model::context::Severity;
 use crate::widgets::overlay::Overlay;
 

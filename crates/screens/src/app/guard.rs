@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::app::typing::Typing;
 use crate::app::typing::word::Word;
-use crate::model::actions::viewpoint::Viewpoint;
 use crate::model::context::LessonProgress;
+use crate::model::timeline::viewpoint::Viewpoint;
 use crate::screens::SavedScreens;
 use crate::widgets::overlay::Overlay;
 

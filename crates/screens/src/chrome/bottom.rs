@@ -13,7 +13,7 @@ use crate::command::action::CourseAction;
 use crate::command::offer::Offer;
 use crate::command::pane_key::EditKey;
 use crate::model::context::Severity;
-use crate::model::context::showing::Showing;
+use crate::model::showing::Showing;
 use crate::widgets::draw::{draw_lines, offers, reason, situation};
 use crate::widgets::frame::Frame;
 use crate::widgets::overlay::Overlay;
@@ -147,7 +147,7 @@ const SENTENCE_ROWS: usize = 8;
 fn message(app: &App) -> Option<(String, Style)> {
     let (cx, theme) = (&app.monitor.context, app.monitor.context.theme());
     if let (Showing::Demo, Some(demo)) = (cx.showing(), &cx.demo) {
-        return Some((demo.sentence.clone(), theme.strong()));
+        return Some((demo.sentence().to_owned(), theme.strong()));
     }
     let news = cx.derived.watching.news();
     let (said, style) = match (app.edited_line().and_then(Prompt::error), &cx.feedback.message) {

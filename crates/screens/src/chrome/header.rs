@@ -13,10 +13,11 @@ use crate::command::action::CourseAction;
 use crate::command::action::ScreenAction;
 use crate::command::ids::Screen;
 use crate::command::offer::Offer;
+use crate::model::connectivity;
+use crate::model::context::Context;
 use crate::model::context::RunKind;
-use crate::model::context::lesson_step::Quiz;
-use crate::model::context::showing::Showing;
-use crate::model::context::{Context, reach};
+use crate::model::course::animation::Quiz;
+use crate::model::showing::Showing;
 use crate::widgets::draw::situation::spaced;
 use crate::widgets::draw::{clock, members, offers, welcome};
 use crate::widgets::draw_context::DrawContext;
@@ -62,7 +63,7 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
 /// Returns how the cluster moves. `None` at a position that the user only looks at.
 fn motion(cx: &Context) -> Option<String> {
     let slow = cx.view().conditions.slow;
-    if cx.playback.on {
+    if cx.playback.is_on() {
         Some(format!("{} PLAY {}", glyphs::RUNNING, cx.playback.rate_names(cx.showing())[0]))
     } else if cx.stands_still() {
         let is_at_end = cx.showing().is_live() || cx.player().is_speed_of_cluster();
@@ -221,7 +222,7 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         format!("{} in flight", view.in_flight.len()),
         theme.text(),
     ));
-    if let Some(stopped) = cx.timeline.stopped.as_ref().filter(|_| view.conditions.paused) {
+    if let Some(stopped) = cx.timeline.stopped().filter(|_| view.conditions.paused) {
         // A live cluster takes a few more steps before it stops.
         let later = view.log.len().saturating_sub(stopped.entry + 1);
         let later = match later {
@@ -325,7 +326,7 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
     let quorums = view.quorums();
     let (failures, fast, slow) = (quorums.failures(), quorums.fast(), quorums.slow());
     let is_available = |id: &ReplicaId| view.replica(*id).is_available();
-    let voters = reach::voters(view).iter().filter(is_available).count();
+    let voters = connectivity::voters(view).iter().filter(is_available).count();
     let short = match voters.saturating_sub(slow) {
         _ if voters == quorums.replicas() => format!("{failures} may fail"),
         0 => "no more may fail".to_owned(),
@@ -333,7 +334,7 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
     };
     let middle = format!("{short}, fast quorum {fast}");
     let long = format!("{middle}, slow quorum {slow}");
-    let has_majority = voters >= slow && !reach::with_majority(view).is_empty();
+    let has_majority = voters >= slow && !connectivity::with_majority(view).is_empty();
     if cx.showing().quiz() == Quiz::Over && has_majority {
         facts.push(detail(short).or(middle).or(long));
     }
@@ -396,7 +397,7 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
     let bad = |text: String| HeaderFact::new(Rank::Fault, text, theme.bad());
     let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
     let mut faults = replica_faults(cx);
-    let has_majority = !reach::with_majority(cx.view()).is_empty();
+    let has_majority = !connectivity::with_majority(cx.view()).is_empty();
     faults.splice(0..0, (!has_majority).then(|| bad("NO MAJORITY".to_owned())));
     faults.extend(cuts(cx));
     faults.extend(share(&conditions.loss, "lost").map(bad));
@@ -422,11 +423,11 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
 /// Returns the sides of a partition, and the cut links that do not belong to it.
 fn cuts(cx: &Context) -> Vec<HeaderFact> {
     let bad = |text: String| HeaderFact::new(Rank::Fault, text, cx.theme().bad());
-    let (sides, mut facts) = (reach::sides(cx.view()), Vec::new());
+    let (sides, mut facts) = (connectivity::sides(cx.view()), Vec::new());
     if !sides.is_empty() {
         let named = sides.iter().map(|side| spaced(*side)).collect::<Vec<_>>().join(" | ");
         let mut fact = bad("PARTITION".to_owned()).or(named.clone());
-        let strong = reach::with_majority(cx.view());
+        let strong = connectivity::with_majority(cx.view());
         if let Some(side) = sides.iter().find(|side| !(**side & strong).is_empty()) {
             fact = fact.or(format!("{named}: majority at {}", spaced(*side)));
         }
@@ -446,7 +447,7 @@ fn cuts(cx: &Context) -> Vec<HeaderFact> {
 /// omits what the header explains already: replicas that are down, outside the epoch, or on another side.
 fn silences(cx: &Context) -> Vec<(ReplicaSet, ReplicaSet)> {
     let mut groups: Vec<(ReplicaSet, ReplicaSet)> = Vec::new();
-    let sides = reach::sides(cx.view());
+    let sides = connectivity::sides(cx.view());
     for leader in cx.view().ids() {
         let replica = cx.view().replica(leader);
         let is_news = |id: &ReplicaId| {

@@ -12,7 +12,7 @@ use crate::command::action::ScreenAction;
 use crate::command::ids::Screen;
 use crate::command::offer::Offer;
 use crate::command::pane_key::EditKey;
-use crate::model::context::showing::Showing;
+use crate::model::showing::Showing;
 use crate::panes::lesson;
 use crate::widgets::draw::{things, welcome};
 use crate::widgets::overlay::{NO_MATCH, Overlay};

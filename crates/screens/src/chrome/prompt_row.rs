@@ -13,7 +13,7 @@ use crate::chrome::hints;
 use crate::command::action::ScreenAction;
 use crate::command::ids::Screen;
 use crate::command::offer::Offer;
-use crate::model::context::failed_test::shows_only_messages;
+use crate::model::failed_test::shows_only_messages;
 use crate::screens::layout::has_key_bar;
 use crate::widgets::draw::{guide, offers};
 use crate::widgets::frame::Frame;

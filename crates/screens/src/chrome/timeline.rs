@@ -136,7 +136,7 @@ fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
     let (words, style) = if let Some(entry) = cx.view().log.get(number) {
         describe(cx, entry)
     } else {
-        let step = cx.timeline.run_tree.step(branch, number);
+        let step = cx.timeline.run_tree().step(branch, number);
         (step.and_then(|step| words(cx, &step.input, step.replica)), theme.dim())
     };
     let span = match (words, is_current) {

@@ -1,79 +1,29 @@
-//! The state that all panes share: the displayed cluster, the selection and the settings. Panes read
-//! it to draw themselves, and act through it: on the cluster, on the displayed time, and on the
-//! screen.
+//! The state of one run, which all panes read: the displayed cluster, the selection and the settings.
 //!
-//! This module knows no pane, no key and no terminal. It returns all actions outside the screen as
-//! [`UiEffect`](crate::model::effect::UiEffect)s, and requests to the screen as `Navigation`.
-//!
-//! The files of `context/` have the parts of the state, and do not know the whole. The methods that
-//! change several parts are in `model/actions/`.
-
-mod bookmarks;
-pub mod checks;
-mod digests;
-pub mod faults;
-mod held;
-pub(crate) mod jobs;
-pub(crate) mod neighbourhood;
-mod playback;
-pub(crate) mod preview;
-pub(crate) mod questions;
-pub(crate) mod requests;
-pub(crate) mod run_kind;
-pub(crate) mod run_until;
-pub(crate) mod selection;
-pub(crate) mod task;
-pub(crate) mod timeline;
-
-mod addressees;
-pub(crate) mod answers;
-pub(crate) mod challenge;
-mod chart_clock;
-mod confirmation;
-pub(crate) mod course;
-pub(crate) mod demo;
-mod derived;
-mod doubts;
-pub(crate) mod failed_test;
-pub(crate) mod feedback;
-pub(crate) mod following;
-pub(crate) mod lesson_step;
-pub(crate) mod notice;
-pub(crate) mod observed;
-pub(crate) mod outage;
-mod picture_clock;
-pub(crate) mod player;
-mod progress;
-pub(crate) mod reach;
-pub(crate) mod replay;
-mod settings;
-pub(crate) mod showing;
-pub(crate) mod subject;
-pub(crate) mod timers;
-mod waits;
-mod watching;
+//! It returns all actions outside the screen as [`UiEffect`](crate::model::effect::UiEffect)s, and requests to the
+//! screen as `Navigation`.
 
 use std::time::Duration;
 
 use crate::cells::theme::Theme;
 use crate::command::front_end::FrontEnd;
-use crate::model::context::checks::Checks;
-use crate::model::context::confirmation::Confirmation;
-use crate::model::context::course::Course;
-use crate::model::context::course::active::ActiveLesson;
-use crate::model::context::demo::Demo;
-use crate::model::context::derived::Derived;
-use crate::model::context::failed_test::FailedTest;
-use crate::model::context::jobs::Jobs;
-use crate::model::context::notice::Notice;
-use crate::model::context::playback::Playback;
-use crate::model::context::player::Ahead;
-use crate::model::context::questions::QuestionSelection;
-use crate::model::context::requests::PendingCommands;
-use crate::model::context::selection::Selection;
-use crate::model::context::showing::Showing;
-use crate::model::context::timeline::Timeline;
-use crate::model::context::waits::Waits;
+use crate::model::checks::Checks;
+use crate::model::confirmation::Confirmation;
+use crate::model::course::Course;
+use crate::model::course::lesson::ActiveLesson;
+use crate::model::demo::Demo;
+use crate::model::derived::Derived;
+use crate::model::failed_test::FailedTest;
+use crate::model::feedback::notice::Notice;
+use crate::model::jobs::Jobs;
+use crate::model::player::Ahead;
+use crate::model::player::playback::Playback;
+use crate::model::player::waits::Waits;
+use crate::model::questions::QuestionSelection;
+use crate::model::requests::PendingCommands;
+use crate::model::selection::Selection;
+use crate::model::showing::Showing;
+use crate::model::timeline::Timeline;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_observe::control::request::ScriptResult;
 use epaxos_observe::events::cluster_event::ClusterConfig;
@@ -82,11 +32,11 @@ use epaxos_observe::network::query::Query;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::ReplicaId;
 
-pub use crate::model::context::feedback::Feedback;
-pub(crate) use crate::model::context::feedback::Navigation;
-pub use crate::model::context::notice::Severity;
-pub use crate::model::context::run_kind::{Hosting, RunKind};
-pub use crate::model::context::settings::{LessonProgress, MonitorSettings};
+pub use crate::model::feedback::Feedback;
+pub(crate) use crate::model::feedback::Navigation;
+pub use crate::model::feedback::notice::Severity;
+pub use crate::model::run_kind::{Hosting, RunKind};
+pub use crate::model::settings::{LessonProgress, MonitorSettings};
 
 /// The shared state.
 pub struct Context {
@@ -174,10 +124,10 @@ impl Context {
     /// Returns what the screen shows. All that differs between the present, the past, branches, lessons and
     /// challenges follows from this one value.
     pub(crate) fn showing(&self) -> Showing {
-        let Some(replay) = &self.timeline.replay else {
+        let Some(replay) = self.timeline.replay() else {
             return if self.demo.is_some() { Showing::Demo } else { Showing::Live };
         };
-        match &self.course.challenge {
+        match self.course.challenge() {
             Some(active) if active.shows_own_moves() => Showing::Challenge,
             Some(_) => Showing::Solution,
             None if self.is_in_lesson() => Showing::Lesson(self.course.quiz()),
@@ -205,7 +155,7 @@ impl Context {
 
     /// Whether a command for the cluster would start a branch here.
     pub(crate) fn change_starts_branch(&self) -> bool {
-        let replay = self.timeline.replay.as_ref();
+        let replay = self.timeline.replay();
         replay.is_some_and(|replay| self.is_protected(replay.branch) || !self.timeline.is_at_end())
     }
 
@@ -301,7 +251,7 @@ impl Context {
 
     /// Returns the lesson that the user takes. None while the list is open.
     pub fn lesson(&self) -> Option<&ActiveLesson> {
-        self.course.lessons.as_ref()?.shown()
+        self.course.lessons()?.shown()
     }
 }
 

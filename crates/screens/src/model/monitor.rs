@@ -9,25 +9,25 @@ mod wins;
 
 use crate::command::exporting::Export;
 use crate::command::ids::Screen;
-use crate::model::actions::live::on_reports;
-use crate::model::actions::syncing::sync_derived;
-use crate::model::actions::syncing::tick_run;
-use crate::model::actions::tasks::finish_task;
-use crate::model::actions::timeline::go_to_and_report;
-use crate::model::actions::timeline::open_recording;
 use crate::model::context::Context;
 use crate::model::context::MonitorSettings;
 use crate::model::context::Navigation;
 use crate::model::context::RunKind;
 use crate::model::context::Severity;
 use crate::model::context::Ticked;
-use crate::model::context::failed_test::FailedTest;
-use crate::model::context::notice::Notice;
-use crate::model::context::run_kind::Role;
-use crate::model::context::task::Task;
-use crate::model::context::task::TaskResult;
-use crate::model::context::task::Ticket;
+use crate::model::derived::sync::sync_derived;
+use crate::model::derived::sync::tick_run;
 use crate::model::effect::UiEffect;
+use crate::model::failed_test::FailedTest;
+use crate::model::feedback::notice::Notice;
+use crate::model::jobs::task::Task;
+use crate::model::jobs::task::TaskResult;
+use crate::model::jobs::task::Ticket;
+use crate::model::jobs::task::actions::finish_task;
+use crate::model::reports::live::on_reports;
+use crate::model::run_kind::Role;
+use crate::model::timeline::travel::go_to_and_report;
+use crate::model::timeline::travel::open_recording;
 use crate::model::wins::Wins;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::saved_run::SavedRun;
@@ -79,7 +79,7 @@ impl Monitor {
     /// Adds bookmarks to the run.
     #[must_use]
     pub fn with_bookmarks(mut self, bookmarks: BTreeMap<String, (BranchId, u64)>) -> Self {
-        self.context.timeline.bookmarks = bookmarks;
+        self.context.timeline.set_bookmarks(bookmarks);
         self
     }
 
@@ -87,7 +87,7 @@ impl Monitor {
     #[must_use]
     pub fn with_place(mut self, place: Option<&str>) -> Self {
         let saved = place.and_then(|place| Export::of_run(place.to_owned(), false).ok());
-        self.context.timeline.place = saved.and_then(|export| export.file);
+        self.context.timeline.set_place(saved.and_then(|export| export.file));
         self
     }
 
@@ -197,12 +197,12 @@ impl Monitor {
 
     /// Takes a task that the front end will [run](Task::run) on a thread. All others advance with the jobs.
     pub fn take_task(&mut self) -> Option<Task> {
-        self.runs_mut().find_map(|cx| cx.jobs.tasks_mut().find_map(|job| job.task.take()))
+        self.runs_mut().find_map(|cx| cx.jobs.take_task())
     }
 
     /// Tells the result of such a task.
     pub fn finish_task(&mut self, ticket: &Ticket, result: TaskResult) {
-        let has_job = |cx: &&mut Context| cx.jobs.tasks().any(|job| job.ticket.is(ticket));
+        let has_job = |cx: &&mut Context| cx.jobs.has_ticket(ticket);
         match (self.behind.iter_mut().find(has_job), result) {
             // The branch belongs to the run of the search. The user must hear of a file at once.
             (Some(hidden), found @ TaskResult::Found(_)) => {

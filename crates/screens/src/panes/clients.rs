@@ -17,9 +17,9 @@ use crate::command::keys::KeyContext;
 use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::pane_key::PaneKey;
-use crate::model::context::following::Following;
-use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Ticked};
+use crate::model::following::Following;
+use crate::model::selection::FocusedItem;
 use crate::panes::clients::list::{Order, TITLES};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, row_of};
 use crate::widgets::draw_context::DrawContext;
@@ -183,8 +183,8 @@ impl Pane for ClientsPane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
-        if self.switches != cx.timeline.switches {
-            self.switches = cx.timeline.switches;
+        if self.switches != cx.timeline.switches() {
+            self.switches = cx.timeline.switches();
             self.causes.clear();
             self.release();
         }

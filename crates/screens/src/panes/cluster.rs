@@ -26,9 +26,10 @@ use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::{Offer, Thing};
 use crate::command::pane_key::PaneKey;
-use crate::model::context::lesson_step::Quiz;
-use crate::model::context::selection::FocusedItem;
-use crate::model::context::{Context, Ticked, reach};
+use crate::model::connectivity;
+use crate::model::context::{Context, Ticked};
+use crate::model::course::animation::Quiz;
+use crate::model::selection::FocusedItem;
 use crate::panes::cluster::attempts::Attempts;
 use crate::panes::cluster::border::Border;
 use crate::panes::cluster::card::Card;
@@ -98,10 +99,10 @@ impl Pane for ClusterPane {
         let moves = !place.area.is_empty() && !cx.settings.reduces_motion && cx.film().is_none();
         self.traffic.sync(cx.picture_clock().filter(|_| moves), cx);
         let map = Map::of(&self.places, place.rows(0), cx);
-        self.border.sync(reach::sides(cx.view()), &map);
+        self.border.sync(connectivity::sides(cx.view()), &map);
         self.has_cards = map.card.is_some();
         if self.has_cards {
-            self.attempts.sync(cx.view(), cx.timeline.switches);
+            self.attempts.sync(cx.view(), cx.timeline.switches());
         }
     }
 

@@ -8,7 +8,7 @@ use ratatui::text::Line;
 use crate::cells::text;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
-use crate::model::context::selection::{FocusedItem, SelectedEvent};
+use crate::model::selection::{FocusedItem, SelectedEvent};
 use crate::widgets::draw::{clock, draw_lines, framed};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
@@ -147,7 +147,7 @@ fn of_flight(cx: &Context, flight: &Flight, columns: usize) -> Vec<Line<'static>
     ];
     lines.extend(flow(&facts, columns, theme.text()));
     let next = PendingInput::Deliver(flight.envelope.id);
-    if let Some(preview) = cx.requests().preview.of(next) {
+    if let Some(preview) = cx.requests().preview().of(next) {
         lines.push(Line::styled("If it is delivered now:", theme.heading()));
         // The second line only repeats that the message is delivered.
         let shown = preview.iter().enumerate().filter(|(index, _)| *index != 1);

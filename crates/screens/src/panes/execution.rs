@@ -23,10 +23,10 @@ use crate::command::action::Action;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::pane_key::PaneKey;
-use crate::model::context::checks::PropertyStatus;
-use crate::model::context::following::Following;
-use crate::model::context::selection::FocusedItem;
+use crate::model::checks::PropertyStatus;
 use crate::model::context::{Context, Navigation};
+use crate::model::following::Following;
+use crate::model::selection::FocusedItem;
 use crate::panes::execution::lanes::DependencyLanes;
 use crate::panes::execution::list::ExecutionList;
 use crate::widgets::draw::dependencies::listed;
@@ -70,7 +70,7 @@ impl Pane for ExecutionPane {
     fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         let height = place.rows(HEADINGS).height;
         let rows = usize::from(height - footer_height(height));
-        self.list.sync(cx.view(), cx.timeline.switches, &cx.selection, rows);
+        self.list.sync(cx.view(), cx.timeline.switches(), &cx.selection, rows);
         if cx.shows_newest() {
             let length = self.list.len(cx.view());
             self.list.place.selected = length.saturating_sub(1);

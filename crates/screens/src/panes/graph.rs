@@ -19,8 +19,8 @@ use crate::command::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
-use crate::model::context::following::Following;
-use crate::model::context::selection::FocusedItem;
+use crate::model::following::Following;
+use crate::model::selection::FocusedItem;
 use crate::panes::graph::diagram::GraphDiagram;
 use crate::panes::graph::state::{GraphState, GraphView};
 use crate::widgets::draw::{

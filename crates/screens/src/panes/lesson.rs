@@ -12,9 +12,9 @@ use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
-use crate::model::context::challenge::ActiveChallenge;
-use crate::model::context::course::active::ActiveLesson;
 use crate::model::context::{Context, Navigation};
+use crate::model::course::challenge::ActiveChallenge;
+use crate::model::course::lesson::ActiveLesson;
 use crate::panes::lesson::challenge_page::ChallengePage;
 use crate::widgets::draw::{COPIED_COLUMNS, plain};
 use crate::widgets::draw_context::DrawContext;
@@ -110,7 +110,7 @@ pub(crate) fn height_needed(width: u16, cx: &DrawContext) -> u16 {
         let page = ChallengePage::of(active, cx, usize::from(width.saturating_sub(2)));
         return u16::try_from(page.height_needed(active) + 2).unwrap_or(u16::MAX);
     }
-    let Some(lessons) = &cx.course.lessons else { return 0 };
+    let Some(lessons) = cx.course.lessons() else { return 0 };
     // Nothing has happened beside the list.
     let Some(active) = lessons.shown() else { return u16::MAX };
     // The lines of text that come before any other pane. After the answer, the user has read them.
@@ -131,7 +131,7 @@ pub(crate) fn spare_rows(cx: &Context) -> u16 {
 
 /// Returns the whole text of the pane, for a web page.
 pub(crate) fn blocks(cx: &DrawContext) -> Vec<Block> {
-    let Some(lessons) = &cx.course.lessons else { return Vec::new() };
+    let Some(lessons) = cx.course.lessons() else { return Vec::new() };
     match (cx.course.shown_challenge(), lessons.shown()) {
         (Some(active), _) => challenge_page::blocks(active, cx),
         (None, Some(active)) => page::blocks(lessons, active, cx),
@@ -142,7 +142,7 @@ pub(crate) fn blocks(cx: &DrawContext) -> Vec<Block> {
 impl LessonPane {
     /// Moves in the list, or scrolls the text.
     fn go(&mut self, to: Movement, place: Placement, cx: &mut PaneContext) {
-        let Some(lessons) = &cx.course.lessons else { return };
+        let Some(lessons) = cx.course.lessons() else { return };
         let columns = place.rows(0).width.into();
         let drawn = &cx.for_drawing();
         let by = to.by(match cx.course.shown_challenge() {
@@ -160,7 +160,7 @@ impl LessonPane {
     fn sync_challenge(&mut self, active: &ActiveChallenge, place: Placement, cx: &DrawContext) {
         let news = match () {
             () if !active.shows_own_moves() || active.win().is_some() => (0, false),
-            () => (active.hints, challenge_page::dead_end(active).is_some()),
+            () => (active.hints(), challenge_page::dead_end(active).is_some()),
         };
         if std::mem::replace(&mut self.news, news) != news {
             self.scroll.offset = if news == (0, false) { 0 } else { usize::MAX };
@@ -187,7 +187,7 @@ impl Pane for LessonPane {
         let cx = &cx.for_drawing();
         self.is_challenge = cx.course.shown_challenge().is_some();
         let area = place.rows(0);
-        let Some(lessons) = cx.course.lessons.as_ref().filter(|_lessons| !area.is_empty()) else {
+        let Some(lessons) = cx.course.lessons().filter(|_lessons| !area.is_empty()) else {
             return;
         };
         if let Some(active) = cx.course.shown_challenge() {
@@ -228,7 +228,7 @@ impl Pane for LessonPane {
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
         let row = place.row_at(at, 0).filter(|row| *row < page::list_rows(place))?;
-        let lessons = cx.course.lessons.as_ref().filter(|lessons| lessons.listing)?;
+        let lessons = cx.course.lessons().filter(|lessons| lessons.listing)?;
         let index = self.scroll.offset + row;
         (index < lessons.rows().len()).then(|| cx.select_lesson(index))?;
         Some(Clicked::Item(index))
@@ -240,11 +240,11 @@ impl Pane for LessonPane {
             return Some(plain(&[page.text, page.goal, page.moves].concat()));
         }
         let lines = |lessons| page::of(lessons, cx, COPIED_COLUMNS).lines;
-        Some(plain(&cx.course.lessons.as_ref().map(lines).unwrap_or_default()))
+        Some(plain(&cx.course.lessons().map(lines).unwrap_or_default()))
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
-        let Some(lessons) = &cx.course.lessons else { return };
+        let Some(lessons) = cx.course.lessons() else { return };
         match cx.course.shown_challenge() {
             Some(active) => challenge_page::render(frame, place, active, self.scroll.offset, cx),
             None => page::render(frame, place, lessons, self.scroll.offset, cx),

@@ -17,8 +17,8 @@ use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::{Offer, Thing};
 use crate::command::pane_key::PaneKey;
-use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation, Severity};
+use crate::model::selection::FocusedItem;
 use crate::panes::messages::deliverables::{Deliverable, Deliverables};
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{

@@ -7,8 +7,9 @@ use ratatui::text::{Line, Span};
 
 use crate::cells::area::take_bottom;
 use crate::cells::text;
-use crate::model::context::lesson_step::Quiz;
-use crate::model::context::{Context, faults};
+use crate::model::context::Context;
+use crate::model::course::animation::Quiz;
+use crate::model::faults;
 use crate::widgets::draw::{draw_lines, framed, plain};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;

@@ -30,9 +30,9 @@ use crate::command::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
 use crate::command::offer::Thing;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
-use crate::model::context::following::Following;
-use crate::model::context::selection::{FocusedItem, SelectedEvent};
 use crate::model::context::{Context, Navigation};
+use crate::model::following::Following;
+use crate::model::selection::{FocusedItem, SelectedEvent};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::Lanes;
 use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
@@ -179,8 +179,8 @@ impl SpaceTimePane {
 
     /// Discards the rows if the displayed cluster is another one than before.
     fn follow_switches(&mut self, cx: &Context) {
-        if self.switches != cx.timeline.switches {
-            self.switches = cx.timeline.switches;
+        if self.switches != cx.timeline.switches() {
+            self.switches = cx.timeline.switches();
             self.rows.reset();
         }
     }

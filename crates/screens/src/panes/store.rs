@@ -43,7 +43,7 @@ impl StorePane {
 
     /// Filters the keys again if they have changed.
     fn find_matches(&mut self, cx: &Context) {
-        let now = Some((cx.timeline.switches, cx.derived.digests.keys_at()));
+        let now = Some((cx.timeline.switches(), cx.derived.digests.keys_at()));
         if self.matched_at == now {
             return;
         }

@@ -15,9 +15,9 @@ use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::Offer;
 use crate::command::pane_key::PaneKey;
-use crate::model::context::following::Following;
-use crate::model::context::selection::FocusedItem;
 use crate::model::context::{Context, Navigation};
+use crate::model::following::Following;
+use crate::model::selection::FocusedItem;
 use crate::panes::trace::list::TraceList;
 use crate::widgets::draw::{Hold, dependencies, draw_lines, framed_view, offers, row_of, welcome};
 use crate::widgets::draw_context::DrawContext;
@@ -62,7 +62,7 @@ impl Pane for TracePane {
 
     fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         cx.set_trace_filter(self.list.filter.query());
-        self.list.scan(cx.view(), cx.timeline.switches);
+        self.list.scan(cx.view(), cx.timeline.switches());
         self.list.keep_in_view(cx.view(), place.height(0));
     }
 
@@ -100,7 +100,7 @@ impl Pane for TracePane {
     fn navigate(&mut self, to: &Navigation, cx: &mut PaneContext) {
         match to {
             Navigation::Event(entry) | Navigation::Link(ClauseLink::Entry(entry)) => {
-                self.list.scan(cx.view(), cx.timeline.switches);
+                self.list.scan(cx.view(), cx.timeline.switches());
                 self.list.select_entry(cx.view(), *entry);
             }
             Navigation::LastStep | Navigation::Continue => self.list.release(),

@@ -1,14 +1,14 @@
 //! Lessons and challenges as lines of text.
 
-use crate::model::actions::lessons::go_on;
-use crate::model::actions::syncing::sync_derived;
 use crate::model::context::Context;
 use crate::model::context::MonitorSettings;
-use crate::model::context::challenge::fewest_moves;
-use crate::model::context::challenge::{ActiveChallenge, verdict};
-use crate::model::context::course::active::ActiveLesson;
-use crate::model::context::course::list::Lessons;
-use crate::model::context::course::list::ListRow;
+use crate::model::course::actions::go_on;
+use crate::model::course::challenge::fewest_moves;
+use crate::model::course::challenge::{ActiveChallenge, verdict};
+use crate::model::course::lesson::ActiveLesson;
+use crate::model::course::list::Lessons;
+use crate::model::course::list::ListRow;
+use crate::model::derived::sync::sync_derived;
 use crate::plain::views::left_out;
 use crate::widgets::draw::markup::plain;
 use epaxos_analysis::explain::sentence;
@@ -36,7 +36,7 @@ pub(super) enum Told {
 impl Told {
     /// Returns what is new in the list, the challenge or the lesson. A lesson goes on to its next question.
     pub(crate) fn news(&mut self, cx: &mut Context) -> Vec<String> {
-        if let Some(lessons) = cx.course.lessons.as_ref().filter(|lessons| lessons.listing) {
+        if let Some(lessons) = cx.course.lessons().filter(|lessons| lessons.listing) {
             let is_new = std::mem::replace(self, Self::List) != Self::List;
             return if is_new { list(lessons, &cx.settings) } else { Vec::new() };
         }
@@ -102,12 +102,15 @@ impl Told {
 
     fn of_challenge(&mut self, active: &ActiveChallenge, cx: &Context) -> Vec<String> {
         let challenge = active.challenge();
-        let now = (cx.timeline.switches, cx.view().log.len());
-        let next =
-            Self::Challenge { name: active.name.clone(), hints: active.hints, position: now };
+        let now = (cx.timeline.switches(), cx.view().log.len());
+        let next = Self::Challenge {
+            name: active.name().to_owned(),
+            hints: active.hints(),
+            position: now,
+        };
         let mut lines = Vec::new();
         let (hints_told, has_moved) = match std::mem::replace(self, next) {
-            Self::Challenge { name, hints, position } if name == active.name => {
+            Self::Challenge { name, hints, position } if name == active.name() => {
                 (hints, position != now)
             }
             _ => {
@@ -120,7 +123,7 @@ impl Told {
                 (0, true)
             }
         };
-        let hints = challenge.hints().iter().take(active.hints).skip(hints_told);
+        let hints = challenge.hints().iter().take(active.hints()).skip(hints_told);
         lines.extend(hints.map(|hint| format!("Hint: {}", plain(hint))));
         if !has_moved {
             return lines;
@@ -128,9 +131,9 @@ impl Told {
         let first = active.first_move();
         if active.shows_solution() && cx.view().log.len() == first {
             lines.push(format!("Solution: {}", plain(&challenge.explanation())));
-            lines.extend(steps(active.solution.view(), first));
+            lines.extend(steps(active.solution().view(), first));
         }
-        match (&active.rescue, &active.shown) {
+        match (active.rescue(), active.shown()) {
             (Some(rescue), _) => lines.push(format!("With the real rule: {}.", rescue.real)),
             (None, Ok(attempt)) => lines.extend(standing(attempt)),
             (None, Err(reason)) => lines.push(format!("Not solved: {reason}. Type again.")),

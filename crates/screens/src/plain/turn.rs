@@ -3,8 +3,8 @@
 use std::mem;
 use std::time::Duration;
 
-use crate::model::context::observed::Observed;
-use crate::model::context::reach;
+use crate::model::connectivity;
+use crate::model::observed::Observed;
 use epaxos_analysis::explain::waits_for;
 use epaxos_core::script::service::Order;
 use epaxos_observe::control::proposals::{Proposal, Stage};
@@ -88,7 +88,7 @@ fn expects_messages(view: &View, wait: Wait) -> bool {
 
 fn expects_answers(Observed { proposals, view, .. }: &Observed, overdue: u64, wait: Wait) -> bool {
     let is_hindered = view.conditions.paused || wait == Wait::Moment && !view.conditions.is_open();
-    let can_commit = reach::with_majority(view);
+    let can_commit = connectivity::with_majority(view);
     proposals.open().any(|(_, proposal)| match proposal.stage {
         _ if proposal.submission <= overdue => false,
         Stage::Sent | Stage::Replied => true,
@@ -105,7 +105,7 @@ pub(super) fn check_room(Observed { proposals, view, .. }: &Observed) -> Result<
     if waiting < STALLED_MAX || view.conditions.paused {
         return Ok(());
     }
-    let can_commit = reach::with_majority(view);
+    let can_commit = connectivity::with_majority(view);
     let stalled = proposals.open().filter(|(_, proposal)| !can_commit.contains(proposal.leader));
     if stalled.count() < STALLED_MAX {
         return Ok(());

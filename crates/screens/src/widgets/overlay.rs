@@ -73,7 +73,7 @@ impl Overlay {
         match self {
             Self::Palette(_) => false,
             Self::Output(output) => output.place.offset > 0,
-            Self::Why => cx.questions.clause.is_some_and(|clause| clause > 0),
+            Self::Why => cx.questions.has_left_first_clause(),
         }
     }
 

@@ -2,24 +2,24 @@
 
 use std::ops::Deref;
 
-use crate::model::context::selection::Selection;
 use crate::model::context::{Context, Navigation, Severity};
+use crate::model::selection::Selection;
 use crate::widgets::draw_context::{DrawContext, Surface};
 use epaxos_observe::network::query::Query;
 
 /// The displayed run, as a pane gets it with a key or a click. The pane can read all of the [`Context`]:
 ///
 /// ```
-/// fn count(cx: &mut epaxos_screens::PaneContext) -> usize {
-///     cx.timeline.bookmarks.len()
+/// fn time(cx: &mut epaxos_screens::PaneContext) -> Option<std::time::Duration> {
+///     cx.clock
 /// }
 /// ```
 ///
 /// To change the run, it must return an action:
 ///
-/// ```compile_fail,E0596
-/// fn forget(cx: &mut epaxos_screens::PaneContext) {
-///     cx.timeline.bookmarks.clear();
+/// ```compile_fail,E0594
+/// fn stop_time(cx: &mut epaxos_screens::PaneContext) {
+///     cx.clock = None;
 /// }
 /// ```
 pub struct PaneContext<'a> {
@@ -51,9 +51,7 @@ impl<'a> PaneContext<'a> {
 
     /// Selects a row in the list of lessons.
     pub(crate) fn select_lesson(&mut self, row: usize) {
-        if let Some(lessons) = &mut self.run.course.lessons {
-            lessons.place = row.min(lessons.rows().len().saturating_sub(1));
-        }
+        self.run.course.select_row(row);
     }
 
     /// Tells exports which lines the trace shows.
@@ -70,7 +68,7 @@ impl<'a> PaneContext<'a> {
 
     /// Reads the stores again. That takes as long as a frame, so only a visible pane asks for it.
     pub(crate) fn update_digests(&mut self) {
-        self.run.derived.digests.sync(self.run.timeline.view(), self.run.timeline.switches);
+        self.run.derived.digests.sync(self.run.timeline.view(), self.run.timeline.switches());
     }
 
     /// Shows a message above the prompt.

@@ -8,7 +8,7 @@ use crate::user::User;
 use crate::viewer::Viewer;
 
 fn stopped_at(user: &User) -> Option<u64> {
-    user.app.context().timeline.stopped.as_ref().map(|hit| hit.entry)
+    user.app.context().timeline.stopped().map(|hit| hit.entry)
 }
 
 #[test]

@@ -97,10 +97,10 @@ fn undo_takes_back_a_command_and_starts_no_branch() {
         "Not solved: the limit of 4 moves is reached. Too many peers have received",
     );
     assert_shows(&user, "Undo, or start again.");
-    let branches = user.app.context().timeline.run_tree.iter().count();
+    let branches = user.app.context().timeline.run_tree().iter().count();
     click(&mut user, "undo");
     assert_shows(&user, "1 of 4 moves used");
-    assert_eq!(user.app.context().timeline.run_tree.iter().count(), branches);
+    assert_eq!(user.app.context().timeline.run_tree().iter().count(), branches);
     user.press("p p");
     assert_shows(&user, "this is the start of the challenge");
     user.press("n");
@@ -211,7 +211,7 @@ fn a_recording_with_a_rule_off_says_so_and_stops_at_its_violation() {
     user.press("T");
     assert_shows(&user, "Not solved: the run has stopped at a violation, before the goal.");
     let timeline = &user.app.context().timeline;
-    let run_tree = timeline.run_tree.extract(timeline.position().0);
+    let run_tree = timeline.run_tree().extract(timeline.position().0);
     let mut user = User::new(LARGE);
     user.reopen(run_tree.config().clone(), |monitor| monitor.with_recording(run_tree));
     assert_shows(&user, "RULE OFF: no-union");

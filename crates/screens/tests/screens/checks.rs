@@ -14,7 +14,7 @@ use epaxos_protocol::terms::time::Time;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::command::ids::Screen;
-use epaxos_screens::model::context::checks::PropertyStatus;
+use epaxos_screens::model::checks::PropertyStatus;
 use epaxos_screens::panes::checks::ChecksPane;
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -101,7 +101,7 @@ fn questions(kind: RunKind, has_agreed: bool, way: &str, input: Input) -> Vec<St
         type_at(&mut user, 100, key);
     }
     let state = |user: &User| {
-        let branches = user.app.context().timeline.run_tree.iter().count();
+        let branches = user.app.context().timeline.run_tree().iter().count();
         (user.view().log.len(), user.view().conditions.clone(), branches, user.effects.len())
     };
     let before = state(&user);

@@ -188,7 +188,7 @@ fn a_click_goes_to_its_second_and_the_past_keeps_axis_and_marks() {
     viewer.press(". .");
     assert_eq!(viewer.user.find("▲ load 4/s"), Some(load));
     viewer.click(75, row);
-    assert!(viewer.user.app.context().timeline.replay.is_none());
+    assert!(viewer.user.app.context().timeline.replay().is_none());
 }
 
 #[test]

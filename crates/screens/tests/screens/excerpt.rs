@@ -42,7 +42,7 @@ fn the_monitor_says_that_it_shows_a_part_and_does_not_go_back() {
         user.type_in(command);
         user.press("Enter");
         assert!(user.text().contains("only a part of the state"), "{}", user.text());
-        assert!(user.app.context().timeline.replay.is_none());
+        assert!(user.app.context().timeline.replay().is_none());
         user.press("Esc i");
     }
 }

@@ -99,7 +99,7 @@ fn dependencies_have_one_notation(user: &User) -> bool {
 /// Only the live cluster is slow.
 fn a_replay_has_no_slow_motion(user: &User) -> bool {
     let header = user.text().lines().next().unwrap().to_owned();
-    let is_replay = user.app.context().timeline.replay.is_some();
+    let is_replay = user.app.context().timeline.replay().is_some();
     assert!(!is_replay || !header.contains("SLOW") && !header.contains("slower"), "{header}");
     is_replay && !user.view().conditions.slow.is_off()
 }

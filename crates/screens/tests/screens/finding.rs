@@ -86,7 +86,7 @@ fn long_a_search_result_does_not_interrupt_the_user() {
         let before = (user.app.context().timeline.position(), user.app.mode(), user.shown());
         complete_search(&mut user);
         assert_eq!((user.app.context().timeline.position(), user.app.mode(), user.shown()), before);
-        let name = user.app.context().timeline.run_tree.iter().last().unwrap().1.name.clone();
+        let name = user.app.context().timeline.run_tree().iter().last().unwrap().1.name.clone();
         let (message, _) =
             user.app.context().feedback.message.clone().expect("a message about the result");
         assert_eq!(message, format!("{result}switch {name} shows it"));
@@ -273,7 +273,7 @@ fn long_jobs_do_not_block_the_user() {
     user.press("2");
     assert_eq!(user.shown(), Screen::SpaceTime);
     user.press("Esc");
-    assert!(!user.app.context().has_job() && user.app.context().timeline.replay.is_none());
+    assert!(!user.app.context().has_job() && user.app.context().timeline.replay().is_none());
     assert!(user.text().contains("% done; stopped"), "{}", user.text());
     user.runs_jobs = true;
     user.press("p");
@@ -286,7 +286,7 @@ fn long_jobs_do_not_block_the_user() {
 
     command(&mut user, "burst 10001");
     assert!(user.text().contains("has at most 10000 commands"), "{}", user.text());
-    assert_eq!(user.app.context().timeline.run_tree.iter().count(), 1);
+    assert_eq!(user.app.context().timeline.run_tree().iter().count(), 1);
     // `command` would press Esc, which stops a job.
     let typed = |user: &mut User, line: &str| {
         user.press(":");

@@ -35,7 +35,7 @@ fn at_breakpoint() -> User {
     let mut user =
         User::with(ScriptedCluster::after(&["put y 1", "settle", "break path=fast"]), LARGE);
     command(&mut user, "put x 1 @R1");
-    assert!(user.app.context().timeline.stopped.is_some() && user.view().conditions.paused);
+    assert!(user.app.context().timeline.stopped().is_some() && user.view().conditions.paused);
     assert_eq!(follows(&user), [false; 3], "the lists show the step that hit the breakpoint");
     user
 }

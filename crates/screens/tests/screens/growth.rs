@@ -55,13 +55,13 @@ fn long_the_first_step_back_replays_only_the_latest_steps() {
     let mut user = User::with(cluster, (80, 24));
     user.meanwhile(&["burst 200 conflict=40", "settle", "restart R1", "settle"]);
     let steps = user.view().log.len();
-    let mut unprepared = user.app.context().timeline.run_tree.clone();
+    let mut unprepared = user.app.context().timeline.run_tree().clone();
     assert_eq!(unprepared.distance(BranchId::MAIN, steps - 1), steps - 1);
     while user.app.context().can_use_idle_time() {
         assert!(!user.app.context().has_job());
         user.send(ScreenEvent::ContinueJob);
     }
-    let distance = user.app.context().timeline.run_tree.distance(BranchId::MAIN, steps - 1);
+    let distance = user.app.context().timeline.run_tree().distance(BranchId::MAIN, steps - 1);
     assert!(steps > 4_000 && distance < 1_100, "{distance} of {steps}");
 
     let live_step = user.view().log.get(7).unwrap().step.clone();

@@ -18,7 +18,7 @@ fn steps(viewer: &Viewer) -> u64 {
 }
 
 fn is_playing(viewer: &Viewer) -> bool {
-    viewer.user.app.context().playback.on
+    viewer.user.app.context().playback.is_on()
 }
 
 /// Starts the second step of lesson 3, which delivers four PreAccepts after two steps.
@@ -77,7 +77,7 @@ fn a_step_pauses_goes_on_step_by_step_and_plays_again_without_a_branch() {
     assert_eq!(steps(&viewer), 2);
     viewer.watch(4);
     assert_eq!(viewer.user.text(), result);
-    assert_eq!(viewer.user.app.context().timeline.run_tree.iter().count(), 2);
+    assert_eq!(viewer.user.app.context().timeline.run_tree().iter().count(), 2);
 }
 
 #[test]

@@ -163,7 +163,7 @@ fn added_replicas_share_the_sites() {
 }
 
 fn assert_recording_replays(user: &User) {
-    let saved = SavedRun::new(&user.app.context().timeline.run_tree, &BTreeMap::new()).unwrap();
+    let saved = SavedRun::new(user.app.context().timeline.run_tree(), &BTreeMap::new()).unwrap();
     let end = saved.restore().unwrap().0.at(BranchId::MAIN, u64::MAX).unwrap();
     assert_eq!(compare([user.view(), end.view()]).diverged_at, None);
 }
@@ -225,7 +225,7 @@ fn a_branch_is_exported_with_its_changes() {
     let user = whole_run();
     assert_recording_replays(&user);
     let write = |format: BranchFormat| {
-        format.write(&user.app.context().timeline.run_tree, BranchId::MAIN).unwrap()
+        format.write(user.app.context().timeline.run_tree(), BranchId::MAIN).unwrap()
     };
     let script = write(BranchFormat::Script);
     for line in ["wipe R2", "replace R2 @R0", "wipe R4", "resize 5 @R0", "resize 3 @R0"] {
@@ -238,7 +238,7 @@ fn a_branch_is_exported_with_its_changes() {
 fn what_if_compare_and_search_cross_epochs() {
     let user = after(3, &["put x 1;resize 5;settle;put x 2 @R4;settle"], LARGE);
     let original = user.view().clone();
-    let mut tree = user.app.context().timeline.run_tree.clone();
+    let mut tree = user.app.context().timeline.run_tree().clone();
     for (crashed, epoch) in [(0, "0"), (2, "1")] {
         let crash = StepChange::Crash(Some(ReplicaId(crashed)));
         let (_, changed) = tree.what_if(BranchId::MAIN, 1, &crash, None).unwrap();

@@ -12,8 +12,8 @@ use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::chrome::offers;
 use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::command::offer::{Offer, OfferAction};
-use epaxos_screens::model::context::faults::is_faulty;
 use epaxos_screens::model::effect::UiEffect;
+use epaxos_screens::model::faults::is_faulty;
 use epaxos_screens::panes::faults::FaultsPane;
 
 use crate::random_run::RandomRun;
@@ -121,10 +121,10 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "back" if before.shown() != Screen::Graph || offer.area.y > 3 => {
             steps(after) + 1 == steps(before)
         }
-        "back to live" | "now" => new.timeline.replay.is_none() && !text.contains("view pinned"),
+        "back to live" | "now" => new.timeline.replay().is_none() && !text.contains("view pinned"),
         "play" => {
             if old.has_next_step() {
-                new.playback.on
+                new.playback.is_on()
             } else {
                 !conditions.paused
             }

@@ -43,7 +43,7 @@ fn in_mode(mode: usize, size: (u16, u16)) -> Viewer {
 }
 
 fn history(viewer: &Viewer) -> Vec<Vec<ReplayStep>> {
-    let tree = &viewer.user.app.context().timeline.run_tree;
+    let tree = viewer.user.app.context().timeline.run_tree();
     tree.iter().map(|(id, _)| tree.steps(id, 0).cloned().collect()).collect()
 }
 
@@ -160,7 +160,7 @@ fn a_branch_recovers_from_the_crash_of_its_leader() {
     viewer.watch_for("4 replicas executed it.", 4);
     // The steps of the branch replay as any others.
     let cx = viewer.user.app.context();
-    let replayed = cx.timeline.run_tree.expected(paused.0).unwrap();
+    let replayed = cx.timeline.run_tree().expected(paused.0).unwrap();
     assert!(
         replayed.iter().map(|expected| &expected.step).eq(cx
             .view()
@@ -276,7 +276,7 @@ fn space_plays_right_after_the_key_that_goes_back() {
     let mut user = person(ScriptedCluster::conflict());
     user.app.set_mode(Mode::Normal);
     user.press("p p Space");
-    assert!(user.app.context().playback.on, "{}", user.text());
+    assert!(user.app.context().playback.is_on(), "{}", user.text());
 }
 
 #[test]

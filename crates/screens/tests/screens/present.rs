@@ -141,7 +141,7 @@ impl Session {
 
     fn check(&mut self) {
         let buffer = self.viewer.user.buffer();
-        self.met[1] += u32::from(self.viewer.user.app.context().timeline.replay.is_some());
+        self.met[1] += u32::from(self.viewer.user.app.context().timeline.replay().is_some());
         for pane in VIEWS {
             let area = area(&self.viewer, pane);
             let rows = picture::rows(&buffer, area);

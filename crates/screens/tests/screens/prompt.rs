@@ -290,7 +290,7 @@ fn the_ways_back_can_be_typed_as_the_screen_names_them() {
     let mut user = after("put x 1; back; learn; back to live");
     assert_shows(&user, "for the present");
     go(&mut user, "now");
-    assert!(user.app.context().timeline.replay.is_none());
+    assert!(user.app.context().timeline.replay().is_none());
 }
 
 #[test]

@@ -187,7 +187,7 @@ fn the_preview_is_shown_completely() {
         // With the second reply, the leader starts the Accept phase.
         user.press("n");
         let next = user.app.context().selection.input.expect("a message is selected");
-        let line = user.app.context().requests().preview.of(next).expect("a preview")[0].clone();
+        let line = user.app.context().requests().preview().of(next).expect("a preview")[0].clone();
         let expected = words(&format!("if {next} is delivered: {line}"));
         assert!(expected.len() > 80, "{expected}");
         assert!(words(&user.text()).contains(&expected), "{expected}\n{}", user.text());

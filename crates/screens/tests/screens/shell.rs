@@ -180,7 +180,7 @@ fn outcome(mut user: User) -> String {
         live.log.len(),
         live.conditions,
         cx.timeline.position(),
-        cx.timeline.run_tree.iter().count(),
+        cx.timeline.run_tree().iter().count(),
         cx.settings.lessons,
         user.focused(),
     )

@@ -41,16 +41,16 @@ fn playback_steps_at_the_chosen_rate_until_the_cluster_is_idle() {
         tick(&mut user, 2_000 + 100 * tick_number);
     }
     assert!(user.text().contains("no message is left to deliver"));
-    assert!(!user.app.context().playback.on);
+    assert!(!user.app.context().playback.is_on());
 }
 
 #[test]
 fn the_playback_key_pauses_a_running_cluster_and_stops_playback() {
     let mut user = User::new(LARGE);
     user.press("s");
-    assert!(user.view().conditions.paused && user.app.context().playback.on);
+    assert!(user.view().conditions.paused && user.app.context().playback.is_on());
     user.press("s");
-    assert!(!user.app.context().playback.on);
+    assert!(!user.app.context().playback.is_on());
     user.press("< < < < < < <");
     assert!(user.text().contains("playback rate: 1 step in 4s"));
 }
@@ -91,7 +91,7 @@ fn the_preview_of_a_message_matches_its_delivery() {
     let mut user = User::held(LARGE);
     for _ in 0..12 {
         let Some(next) = user.app.context().selection.input else { break };
-        let preview = user.app.context().requests().preview.of(next).expect("a preview").to_vec();
+        let preview = user.app.context().requests().preview().of(next).expect("a preview").to_vec();
         let before = user.view().trace_len;
         user.press("Enter");
         let view = user.view();

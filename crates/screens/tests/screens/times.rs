@@ -49,10 +49,10 @@ fn stepping_back_and_forward_restores_the_screen() {
     for forward in 1..steps {
         user.press("n");
         assert_eq!(shown_len(&user), forward);
-        assert!(user.app.context().timeline.replay.is_some());
+        assert!(user.app.context().timeline.replay().is_some());
     }
     user.press("n");
-    assert!(user.app.context().timeline.replay.is_none(), "the last step is the live cluster");
+    assert!(user.app.context().timeline.replay().is_none(), "the last step is the live cluster");
     assert!(user.text().contains("this is the live cluster"));
     user.clear_message();
     let mut untouched = User::conflict(LARGE);
@@ -73,8 +73,8 @@ fn steps_during_time_travel_appear_on_return() {
     assert!(live_len(&user) > steps);
     user.press("$");
     assert_eq!(shown_len(&user), live_len(&user));
-    assert!(user.app.context().timeline.replay.is_none());
-    assert_eq!(user.app.context().timeline.run_tree.main().len(), live_len(&user));
+    assert!(user.app.context().timeline.replay().is_none());
+    assert_eq!(user.app.context().timeline.run_tree().main().len(), live_len(&user));
 }
 
 #[test]
@@ -124,7 +124,7 @@ fn a_command_in_the_past_starts_a_branch() {
     let screen = command(&mut user, "delete-branch late");
     assert!(screen.contains("alt2 branches off from late"), "{screen}");
     command(&mut user, "switch main");
-    assert!(user.app.context().timeline.replay.is_none());
+    assert!(user.app.context().timeline.replay().is_none());
     assert_eq!((shown_len(&user), live_len(&user)), (steps, steps));
     command(&mut user, "switch late");
     assert_eq!(shown_len(&user), end);
@@ -145,7 +145,7 @@ fn what_if_changes_a_step_in_a_new_branch() {
     assert_eq!(store.get("x").map(|value| &value[..]), Some(&b"2"[..]));
     let screen = command(&mut user, "what-if #0 drop");
     assert!(screen.contains("#0 delivers no message"), "{screen}");
-    assert_eq!(user.app.context().timeline.run_tree.iter().count(), 3);
+    assert_eq!(user.app.context().timeline.run_tree().iter().count(), 3);
     user.press("$");
     assert_eq!((shown_len(&user), live_len(&user)), (steps, steps));
     user.press("B");
@@ -163,7 +163,7 @@ fn clicks_on_the_timeline_seek() {
     user.click(97, row);
     assert_eq!(shown_len(&user), 0);
     user.click(110, row);
-    assert!(user.app.context().timeline.replay.is_none());
+    assert!(user.app.context().timeline.replay().is_none());
 }
 
 /// A position looks the same whether the user steps or jumps to it.
@@ -329,7 +329,7 @@ fn a_held_key_stops_at_the_live_cluster() {
         for _ in 0..20 {
             user.press(keys);
         }
-        assert!(user.app.context().timeline.replay.is_none());
+        assert!(user.app.context().timeline.replay().is_none());
         let screen = user.text();
         assert!(screen.contains(&format!("release {keys} before the next step")), "{screen}");
         // Time passes while the key stays down.
@@ -359,7 +359,7 @@ fn steps_stop_at_the_end_of_a_recording() {
     for keys in ["n", "p n n n", "T"] {
         user.press(keys);
         assert!(user.text().contains("this is the end of the recording"), "{}", user.text());
-        assert_eq!(user.app.context().timeline.run_tree.iter().count(), 1);
+        assert_eq!(user.app.context().timeline.run_tree().iter().count(), 1);
     }
     // A branch can continue.
     user.press("b n");
@@ -390,7 +390,7 @@ fn rejected_or_harmless_commands_start_no_branch() {
         assert!(screen.contains(expected), "{line}: {screen}");
         user.press("Esc");
         assert_eq!(
-            (user.app.context().timeline.run_tree.iter().count(), shown_len(&user)),
+            (user.app.context().timeline.run_tree().iter().count(), shown_len(&user)),
             (1, 4),
             "{line}"
         );
@@ -417,7 +417,7 @@ fn playback_stops_at_the_live_cluster() {
         let tick = std::time::Duration::from_secs(second);
         user.send(epaxos_screens::app::screen_event::ScreenEvent::Tick(tick));
     }
-    assert!(user.app.context().timeline.replay.is_none() && !user.app.context().playback.on);
+    assert!(user.app.context().timeline.replay().is_none() && !user.app.context().playback.is_on());
     assert_eq!(live_len(&user), steps);
 }
 
@@ -430,9 +430,9 @@ fn a_breakpoint_hit_during_time_travel_is_announced_on_return() {
     user.cluster.run(&["put y 2 @R1", "settle"]);
     let reports = user.cluster.take_reports();
     user.send(epaxos_screens::app::screen_event::ScreenEvent::Reports(reports));
-    assert!(user.app.context().timeline.stopped.is_none());
+    assert!(user.app.context().timeline.stopped().is_none());
     user.press("$");
-    assert!(user.app.context().timeline.stopped.is_some(), "{}", user.text());
+    assert!(user.app.context().timeline.stopped().is_some(), "{}", user.text());
 }
 
 /// Generates sequences of script commands.
@@ -501,7 +501,7 @@ proptest! {
             user.press("n");
             prop_assert_eq!(&state(&user), expected);
         }
-        prop_assert!(user.app.context().timeline.replay.is_none());
+        prop_assert!(user.app.context().timeline.replay().is_none());
         for (now, then) in screen(&mut user).lines().zip(before.lines()) {
             prop_assert_eq!(now, then);
         }

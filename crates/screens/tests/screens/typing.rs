@@ -73,7 +73,7 @@ fn long_no_example_command_does_harm_in_the_panes() {
             );
             user.press("Enter");
             assert!(!has_quit(&user) && down(&user).is_empty(), "{line}");
-            assert!(user.app.context().timeline.replay.is_none(), "{line}");
+            assert!(user.app.context().timeline.replay().is_none(), "{line}");
         }
     }
 }
@@ -98,7 +98,7 @@ fn a_harmful_key_counts_only_alone() {
         let mut user = person(ScriptedCluster::conflict());
         type_at(&mut user, 100, words);
         assert!(!has_quit(&user) && down(&user).is_empty(), "{words}");
-        assert_eq!(user.app.context().timeline.run_tree.iter().count(), 1, "{words}");
+        assert_eq!(user.app.context().timeline.run_tree().iter().count(), 1, "{words}");
     }
     let mut user = person(ScriptedCluster::conflict());
     type_at(&mut user, 100, "Put x");
@@ -171,7 +171,7 @@ fn the_player_always_has_the_step_and_the_way_back() {
             assert!(is_offered(&user, "$ now"), "{}", user.text());
         }
         user.press("$");
-        assert!(user.app.context().timeline.replay.is_none());
+        assert!(user.app.context().timeline.replay().is_none());
     }
 }
 

@@ -126,7 +126,7 @@ impl User {
 
     /// Replaces the live cluster by the recording of its run.
     pub fn open_recording(&mut self) {
-        let run = self.app.context().timeline.run_tree.clone();
+        let run = self.app.context().timeline.run_tree().clone();
         let clock = self.app.context().clock;
         self.reopen(run.config().clone(), |monitor| monitor.with_recording(run));
         clock.into_iter().for_each(|now| self.set_clock(now));

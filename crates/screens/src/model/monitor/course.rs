@@ -2,29 +2,28 @@
 
 use crate::command::action::CourseAction;
 use crate::command::action::Onward;
-use crate::model::actions::lessons::answer_question;
-use crate::model::actions::lessons::choose_challenge;
-use crate::model::actions::lessons::choose_lesson;
-use crate::model::actions::lessons::go_on;
-use crate::model::actions::lessons::list_challenges;
-use crate::model::actions::lessons::open_lessons;
-use crate::model::actions::lessons::open_list;
-use crate::model::actions::lessons::return_to_lesson;
-use crate::model::actions::lessons::start_again;
-use crate::model::actions::lessons::turn_pages_back;
-use crate::model::actions::past::take_back;
-use crate::model::actions::typed::execute_script;
 use crate::model::context::Context;
 use crate::model::context::LessonProgress;
 use crate::model::context::RunKind;
-use crate::model::context::challenge::ActiveChallenge;
-use crate::model::context::course::list::Listed;
-use crate::model::context::run_kind::Role;
+use crate::model::course::actions::answer_question;
+use crate::model::course::actions::choose_challenge;
+use crate::model::course::actions::choose_lesson;
+use crate::model::course::actions::go_on;
+use crate::model::course::actions::list_challenges;
+use crate::model::course::actions::open_lessons;
+use crate::model::course::actions::open_list;
+use crate::model::course::actions::return_to_lesson;
+use crate::model::course::actions::start_again;
+use crate::model::course::actions::turn_pages_back;
+use crate::model::course::challenge::ActiveChallenge;
 use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
 use crate::model::monitor::runs::bring_forward;
 use crate::model::monitor::runs::cover;
 use crate::model::monitor::runs::new_run;
+use crate::model::run_kind::Role;
+use crate::model::timeline::actions::take_back;
+use crate::model::typed_commands::execute_script;
 use epaxos_core::lesson::Lesson;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use std::collections::BTreeMap;
@@ -55,10 +54,7 @@ impl Monitor {
     /// Lists the challenges without the lessons.
     pub fn list_challenges(&mut self) {
         self.learn(None);
-        if let Some(lessons) = &mut self.context.course.lessons {
-            lessons.listed = Listed::Challenges;
-            lessons.place = 0;
-        }
+        self.context.course.list_only_challenges();
     }
 
     /// Takes the challenge that a word means, if there is one.
@@ -68,16 +64,14 @@ impl Monitor {
         };
         self.learn(None);
         let cx = &mut self.context;
-        if let Some(index) =
-            cx.course.lessons.as_ref().and_then(|lessons| lessons.find_challenge(&name))
-        {
+        if let Some(index) = cx.course.lessons().and_then(|lessons| lessons.find_challenge(&name)) {
             choose_challenge(cx, index);
         }
     }
 
     /// Returns the name of the challenge on the screen.
     pub fn shown_challenge(&self) -> Option<&str> {
-        self.context.course.shown_challenge().map(|active| active.name.as_str())
+        self.context.course.shown_challenge().map(|active| active.name())
     }
 
     /// Takes over the progress that another monitor has stored, also in the open lesson.

@@ -1,8 +1,8 @@
 //! The links of a web page: the place that the visitor is at, and a run within its lesson.
 
-use crate::model::actions::challenge::show_received;
-use crate::model::actions::lessons::play_page;
-use crate::model::context::course::list::Listed;
+use crate::model::course::actions::play_page;
+use crate::model::course::challenge::actions::show_received;
+use crate::model::course::list::Listed;
 use crate::model::monitor::Monitor;
 use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::timeline::link::{self, LinkedLesson};
@@ -33,9 +33,9 @@ impl Monitor {
             Some(step) if cx.is_film_playing() => step.end(),
             _ => cx.timeline.position(),
         };
-        let fragment = link::fragment_of(&cx.timeline.run_tree, branch, at)?;
+        let fragment = link::fragment_of(cx.timeline.run_tree(), branch, at)?;
         // A run under the real rule is no attempt at its challenge.
-        let belongs = cx.course.challenge.is_none() || cx.challenge_in_force().is_some();
+        let belongs = cx.course.challenge().is_none() || cx.challenge_in_force().is_some();
         Ok(match linked_lesson(self) {
             Some(lesson) if belongs => lesson.added_to(&fragment),
             _ => fragment,

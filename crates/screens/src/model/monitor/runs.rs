@@ -6,20 +6,20 @@
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
 use crate::command::ids::Screen;
-use crate::model::actions::checking::check_reset;
-use crate::model::actions::confirmation::{ask_to_repeat, withdraw_question};
-use crate::model::actions::demo::start_demo;
-use crate::model::actions::following::release_views;
-use crate::model::actions::leaving::abandon;
-use crate::model::actions::leaving::is_untouched;
+use crate::model::availability::check_reset;
+use crate::model::confirmation::rule::{ask_to_repeat, withdraw_question};
 use crate::model::context::Context;
 use crate::model::context::MonitorSettings;
 use crate::model::context::RunKind;
 use crate::model::context::Severity;
-use crate::model::context::run_kind::Hosting;
-use crate::model::context::run_kind::Role;
+use crate::model::demo::actions::start_demo;
 use crate::model::effect::UiEffect;
+use crate::model::following::actions::release_views;
 use crate::model::monitor::Monitor;
+use crate::model::run_end::abandon;
+use crate::model::run_end::is_untouched;
+use crate::model::run_kind::Hosting;
+use crate::model::run_kind::Role;
 use epaxos_core::Cluster;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_observe::events::cluster_event::ClusterConfig;
@@ -136,7 +136,8 @@ impl Monitor {
         if branch == BranchId::MAIN {
             return Ok(None);
         }
-        let end = timeline.run_tree.at(branch, u64::MAX).map_err(|error| error.to_string())?;
+        let end =
+            timeline.run_tree_mut().at(branch, u64::MAX).map_err(|error| error.to_string())?;
         Ok(Some(end.view().clone()))
     }
 
@@ -161,7 +162,7 @@ fn replace_shown(monitor: &mut Monitor, mut run: Context) -> Context {
     run.feedback.revision = run.feedback.revision.max(from.feedback.revision) + 1;
     from.feedback.clear_message();
     withdraw_question(from);
-    from.playback.on = false;
+    from.playback.stop();
     mem::replace(from, run)
 }
 
@@ -230,7 +231,7 @@ pub(super) fn request_demo(monitor: &mut Monitor) -> Result<(), String> {
     if is_untouched(&monitor.context) {
         monitor.start_demo();
     } else if monitor.context.settings.starts_clusters {
-        monitor.context.playback.on = false;
+        monitor.context.playback.stop();
         monitor.context.feedback.effects.push(UiEffect::Demo);
     } else {
         return Err("the demo needs an empty cluster, and this monitor cannot start one".into());

@@ -3,7 +3,7 @@
 use std::mem;
 
 use crate::model::context::Severity;
-use crate::model::context::challenge::progress_key;
+use crate::model::course::challenge::progress_key;
 use crate::model::effect::UiEffect;
 use crate::model::monitor::Monitor;
 use crate::model::wins::{Win, Wins};
@@ -35,13 +35,12 @@ impl Monitor {
 
     pub(crate) fn keep_win(&mut self) {
         let is_in_browser = self.context.front_end().is_in_browser();
-        let Some(active) = &mut self.context.course.challenge else { return };
-        let Some(attempt) = active.new_win.take() else { return };
-        match packed(&active.name, &attempt, is_in_browser) {
+        let Some((name, attempt)) = self.context.course.take_win() else { return };
+        match packed(&name, &attempt, is_in_browser) {
             Ok(run) => {
                 let title = attempt.challenge().opening().title.clone();
                 let moves = usize::try_from(attempt.moves()).unwrap_or(usize::MAX);
-                let won = Wins([(active.name.clone(), Win { title, moves, run })].into());
+                let won = Wins([(name, Win { title, moves, run })].into());
                 self.new_wins.add(won.clone());
                 self.add_wins(won);
             }

@@ -9,7 +9,7 @@ use ratatui::text::Line;
 use crate::cells::area::split;
 use crate::cells::text;
 use crate::model::context::Context;
-use crate::model::context::showing::Showing;
+use crate::model::showing::Showing;
 use crate::panes::charts::marks::{self, LabelRow, Placed};
 use crate::panes::charts::scale::LABELS;
 use crate::widgets::draw::draw_lines;

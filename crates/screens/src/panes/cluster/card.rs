@@ -9,7 +9,7 @@ use ratatui::widgets::{Block, BorderType, Clear, Paragraph};
 use crate::cells::graph::shapes::Shape;
 use crate::cells::text;
 use crate::model::context::Context;
-use crate::model::context::lesson_step::Quiz;
+use crate::model::course::animation::Quiz;
 use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{command_name, dependencies, members};

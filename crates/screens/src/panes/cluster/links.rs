@@ -7,7 +7,8 @@ use ratatui::text::Line;
 use ratatui::widgets::canvas::{self, Canvas};
 
 use crate::cells::graph::shapes::Shape;
-use crate::model::context::{Context, reach};
+use crate::model::connectivity;
+use crate::model::context::Context;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::between;
 use crate::panes::cluster::traffic::{Marker, cut_at};
@@ -23,7 +24,7 @@ pub(super) fn render(
     selected: Option<LinkId>,
     cx: &Context,
 ) {
-    let (sides, cuts) = (reach::sides(cx.view()), &cx.view().conditions.cuts);
+    let (sides, cuts) = (connectivity::sides(cx.view()), &cx.view().conditions.cuts);
     let side = |id| sides.iter().position(|side| side.contains(id));
     let exists = |link: &LinkId| {
         let is_used = [link.from, link.to].iter().all(|id| !cx.view().replica(*id).is_removed());

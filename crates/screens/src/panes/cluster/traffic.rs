@@ -70,8 +70,8 @@ impl MovingMessages {
     pub(crate) fn sync(&mut self, now: Option<Duration>, cx: &Context) {
         let log = &cx.view().log;
         let (switches, first) =
-            std::mem::replace(&mut self.read, (cx.timeline.switches, log.len()));
-        let Some(now) = now.filter(|_| switches == cx.timeline.switches) else {
+            std::mem::replace(&mut self.read, (cx.timeline.switches(), log.len()));
+        let Some(now) = now.filter(|_| switches == cx.timeline.switches()) else {
             (self.ways, self.is_moving) = Default::default();
             return;
         };

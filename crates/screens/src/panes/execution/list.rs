@@ -1,6 +1,6 @@
 //! The list of instances on the Graph screen: executed ones in order, then the others.
 
-use crate::model::context::selection::Selection;
+use crate::model::selection::Selection;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::ListFilter;
 use epaxos_observe::network::fields::EventFields;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::model::context::Context;
-use crate::model::context::faults::is_faulty;
+use crate::model::faults::is_faulty;
 use crate::widgets::draw::reason;
 use epaxos_core::script::words::delay_word;
 use epaxos_observe::network::filter::Filter;

@@ -17,8 +17,8 @@ use crate::cells::theme::Theme;
 use crate::command::offer::Offer;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
-use crate::model::context::following::Following;
 use crate::model::context::{Context, Severity};
+use crate::model::following::Following;
 use crate::panes::graph::{border, key_frame};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, room_for_remark, welcome};
 use crate::widgets::draw_context::DrawContext;
@@ -70,7 +70,7 @@ impl GraphDiagram {
             zoom: cx.derived.neighbourhood.depth(),
             ring: self.ring,
         };
-        (cx.timeline.switches, cx.view().version, request)
+        (cx.timeline.switches(), cx.view().version, request)
     }
 
     fn picture(&self, size: (u16, u16), cx: &Context) -> Cow<'_, GraphPicture> {

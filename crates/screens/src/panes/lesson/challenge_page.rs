@@ -15,7 +15,7 @@ use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::key_route::KeyHolder;
 use crate::model::context::Context;
-use crate::model::context::challenge::{ActiveChallenge, fewest_moves, verdict};
+use crate::model::course::challenge::{ActiveChallenge, fewest_moves, verdict};
 use crate::panes::lesson::page::HAND_IN;
 use crate::widgets::draw::{draw_lines, framed, markup, offers};
 use crate::widgets::draw_context::DrawContext;
@@ -40,7 +40,7 @@ pub(super) struct ChallengePage {
 
 impl ChallengePage {
     pub(crate) fn of(active: &ActiveChallenge, cx: &DrawContext, columns: usize) -> Self {
-        let paragraphs = match &active.rescue {
+        let paragraphs = match active.rescue() {
             Some(rescue) => of_rescue(active, rescue, cx),
             None => paragraphs(active, cx),
         };
@@ -62,7 +62,7 @@ impl ChallengePage {
     /// Returns the number of rows that the page needs. While moves are possible, the messages matter more
     /// than a long text.
     pub(crate) fn height_needed(&self, active: &ActiveChallenge) -> usize {
-        let is_open = active.shows_own_moves() && !active.possible.is_empty();
+        let is_open = active.shows_own_moves() && !active.possible().is_empty();
         self.fixed_rows() + if is_open { self.text.len().min(TEXT_ROWS) } else { self.text.len() }
     }
 
@@ -105,7 +105,7 @@ pub(super) fn render(
     draw_lines(frame, goal, page.goal);
     draw_lines(frame, area, page.moves);
     let named =
-        active.challenge().moves().into_iter().filter(|line| active.possible.contains(line));
+        active.challenge().moves().into_iter().filter(|line| active.possible().contains(line));
     offers::mark(frame, area, named.map(|line| Offer::line(&line)), cx);
 }
 
@@ -122,9 +122,9 @@ pub(super) fn blocks(active: &ActiveChallenge, cx: &DrawContext) -> Vec<Block> {
         blocks
             .extend(goal_parts(active, cx).map(|part| Block::paragraph(part.content, part.style)));
     }
-    if let Ok(attempt) = &active.shown
+    if let Ok(attempt) = active.shown()
         && !page.moves.is_empty()
-        && !active.possible.is_empty()
+        && !active.possible().is_empty()
     {
         blocks.push(Block::text(BlockKind::Heading, "Moves"));
         blocks.extend(attempt.choices().into_iter().map(|possible| move_block(possible, cx)));
@@ -157,10 +157,10 @@ fn title(active: &ActiveChallenge) -> String {
 
 /// Returns the number of moves, and that of the author's solution.
 fn standing(active: &ActiveChallenge) -> String {
-    let moves = active.shown.as_ref().map_or(0, Attempt::moves);
-    let par = active.solution.moves();
+    let moves = active.shown().map_or(0, Attempt::moves);
+    let par = active.solution().moves();
     match active.challenge().limit() {
-        _ if active.rescue.is_some() => "with the real rule".to_owned(),
+        _ if active.rescue().is_some() => "with the real rule".to_owned(),
         _ if active.shows_solution() => format!("the solution, move {moves} of {par}"),
         Some(limit) => format!("{moves} of {} used", counted(limit, "move")),
         None => format!("{}, par {par}", counted(moves, "move")),
@@ -180,7 +180,7 @@ fn paragraphs(active: &ActiveChallenge, cx: &Context) -> Vec<(String, Style)> {
         ];
     }
     let mut paragraphs = vec![(challenge.situation(), theme.text())];
-    let hints = (1..).zip(&challenge.hints()[..active.hints]);
+    let hints = (1..).zip(&challenge.hints()[..active.hints()]);
     paragraphs
         .extend(hints.map(|(number, hint)| (format!("Hint {number}: {hint}"), theme.notable())));
     paragraphs.extend(dead_end(active).map(|sentence| (sentence, theme.bad())));
@@ -189,7 +189,7 @@ fn paragraphs(active: &ActiveChallenge, cx: &Context) -> Vec<(String, Style)> {
 
 /// Returns why the moves miss the goal, or why no move is possible although the challenge is not solved.
 pub(super) fn dead_end(active: &ActiveChallenge) -> Option<String> {
-    let reason = match &active.shown {
+    let reason = match active.shown() {
         Ok(attempt) => match (attempt.ending(), attempt.miss()) {
             (None, miss) => return miss.map(|miss| format!("Not this way: {miss}")),
             (Some(Ending::Solved), _) => return None,
@@ -224,7 +224,7 @@ fn of_rescue(active: &ActiveChallenge, rescue: &Rescue, cx: &Context) -> Vec<(St
 
 /// Returns the parts of the goal, each ticked if it holds.
 fn goal(active: &ActiveChallenge, cx: &Context, columns: usize) -> Vec<Line<'static>> {
-    if active.rescue.is_some() {
+    if active.rescue().is_some() {
         return Vec::new();
     }
     labelled("Goal", goal_parts(active, cx).collect(), cx, columns)
@@ -232,7 +232,7 @@ fn goal(active: &ActiveChallenge, cx: &Context, columns: usize) -> Vec<Line<'sta
 
 fn goal_parts(active: &ActiveChallenge, cx: &Context) -> impl Iterator<Item = Span<'static>> {
     let theme = cx.theme();
-    active.shown.as_ref().unwrap_or(&active.start).goal().map(move |(words, holds)| {
+    active.shown().unwrap_or(active.start()).goal().map(move |(words, holds)| {
         let (mark, style) = if holds { ("✓", theme.good()) } else { ("□", theme.strong()) };
         Span::styled(format!("{mark} {}", markup::plain(words)), style)
     })
@@ -249,7 +249,7 @@ fn moves(active: &ActiveChallenge, cx: &Context, columns: usize) -> Vec<Line<'st
             "drop" => "drop a message".to_owned(),
             "dup" => "duplicate a message".to_owned(),
             "wake" => "fire a timer".to_owned(),
-            _ if active.possible.contains(&name) => format!("click or type {name}"),
+            _ if active.possible().contains(&name) => format!("click or type {name}"),
             _ if active.is_possible(&name) => format!("{name} at a replica"),
             _ => return None,
         };
@@ -288,7 +288,7 @@ fn own_offers(active: &ActiveChallenge, cx: &DrawContext) -> Vec<Offer> {
         vec![onward, (PastAction::StepBack.into(), "undo"), again, rest]
     } else if cx.has_next_step() {
         vec![(PlayerAction::Step.into(), "next move"), again]
-    } else if active.rescue.is_some() && !cx.view().in_flight.is_empty() {
+    } else if active.rescue().is_some() && !cx.view().in_flight.is_empty() {
         vec![rest, onward, again]
     } else {
         vec![onward, again]
@@ -307,7 +307,7 @@ fn own_offers(active: &ActiveChallenge, cx: &DrawContext) -> Vec<Offer> {
         if fewest_moves(active.challenge(), &cx.settings).is_some() {
             own.push(Offer::line(HAND_IN));
         }
-        let source = CHALLENGES.iter().find(|source| source.name == active.name);
+        let source = CHALLENGES.iter().find(|source| source.name == active.name());
         let lesson = source.and_then(|source| find_lesson(source.lesson));
         own.extend(lesson.map(|index| Offer::line(&format!("lesson {}", index + 2))));
     }

@@ -19,9 +19,9 @@ use crate::command::pane_key::PaneKey;
 use crate::command::row::Row;
 use crate::key_route::KeyHolder;
 use crate::model::context::Context;
-use crate::model::context::challenge::fewest_moves;
-use crate::model::context::course::active::ActiveLesson;
-use crate::model::context::course::list::{Lessons, ListRow, Listed};
+use crate::model::course::challenge::fewest_moves;
+use crate::model::course::lesson::ActiveLesson;
+use crate::model::course::list::{Lessons, ListRow, Listed};
 use crate::widgets::draw::{draw_lines, framed, legend, markup, offers, row_of};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
@@ -302,7 +302,7 @@ fn step_page(cx: &DrawContext, active: &ActiveLesson, step: &LessonStep, columns
             let advice = format!("You are on your own branch, {}.", cx.timeline.branch().name);
             (advice, Some(offer(cx, CourseAction::Next, "back to the lesson")))
         }
-        _ if cx.is_within_film() && !cx.playback.on => {
+        _ if cx.is_within_film() && !cx.playback.is_on() => {
             ("The step is paused.".to_owned(), Some(cx.offer(PlayerAction::PauseOrRun, "play")))
         }
         Some((_, None)) => (how_to_answer(cx).to_owned(), None),

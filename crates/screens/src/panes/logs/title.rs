@@ -5,9 +5,9 @@ use ratatui::text::Span;
 
 use crate::cells::area::SizeClass;
 use crate::cells::text;
+use crate::model::checks::PropertyStatus;
 use crate::model::context::Context;
-use crate::model::context::checks::PropertyStatus;
-use crate::model::context::lesson_step::Quiz;
+use crate::model::course::animation::Quiz;
 use crate::panes::logs::bounds;
 use crate::panes::logs::conflicts::MARK;
 use crate::widgets::draw::{Hold, framed_view, legend, members, room_for_remark};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use crate::model::context::following::Following;
+use crate::model::following::Following;
 use crate::widgets::list::ListState;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::{Entry, EntryId};

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::context::following::Following;
+use crate::model::following::Following;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::ListFilter;
 use epaxos_observe::events::log::EntryId;

@@ -99,7 +99,7 @@ pub(crate) fn offers(
     offer: impl Fn(Action, &str) -> Offer,
 ) -> Vec<Offer> {
     let clause = answer.and_then(|answer| answer.clauses.get(cx.questions.clause_of(answer)));
-    let question = cx.questions.question;
+    let question = cx.questions.index();
     let count = cx.suggested_questions().len();
     let ways = [
         (

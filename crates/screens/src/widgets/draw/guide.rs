@@ -1,7 +1,8 @@
 //! What the empty prompt suggests: a write, a second leader, a conflict, and the crash of a leader. Each hint
 //! follows from the state of the cluster, so it goes once the user has followed it.
 
-use crate::model::context::{Context, reach};
+use crate::model::connectivity;
+use crate::model::context::Context;
 use crate::widgets::draw::values;
 use crate::widgets::draw::values::KEY;
 use crate::widgets::draw::welcome::WRITE;
@@ -62,6 +63,6 @@ fn way_on(cx: &Context) -> Option<Hint> {
 }
 
 fn write_beside(id: ReplicaId, cx: &Context) -> String {
-    let other = reach::next_serving(cx.view(), id).unwrap_or(id);
+    let other = connectivity::next_serving(cx.view(), id).unwrap_or(id);
     format!("put {KEY} {} @{other}", values::next(cx.view()))
 }

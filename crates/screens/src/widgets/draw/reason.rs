@@ -1,7 +1,7 @@
 //! The reasons for the states of instances and replicas, in words.
 
 use crate::model::context::Context;
-use crate::model::context::neighbourhood::observer;
+use crate::model::derived::neighbourhood::observer;
 use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::event::{Cause, SlowPathReason};
 use epaxos_protocol::terms::command::Payload;

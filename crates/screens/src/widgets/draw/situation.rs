@@ -3,9 +3,10 @@
 use crate::cells::text;
 use crate::cells::text::listed;
 use crate::command::offer::Offer;
-use crate::model::context::lesson_step::Quiz;
-use crate::model::context::player::Ahead;
-use crate::model::context::{Context, reach};
+use crate::model::connectivity;
+use crate::model::context::Context;
+use crate::model::course::animation::Quiz;
+use crate::model::player::Ahead;
 use epaxos_core::script::stepping::next_to_wake;
 use epaxos_observe::view::View;
 use epaxos_observe::view::epochs::MemberState;
@@ -78,11 +79,11 @@ fn lacks_overlap(cx: &Context) -> bool {
 type Fault = (String, Option<String>);
 
 fn no_majority(view: &View) -> Option<Fault> {
-    if !reach::with_majority(view).is_empty() {
+    if !connectivity::with_majority(view).is_empty() {
         return None;
     }
     let (needed, size) = (view.quorums().slow(), view.quorums().replicas());
-    let left = reach::voters(view).len();
+    let left = connectivity::voters(view).len();
     if left >= needed {
         let cause = format!("No replica reaches {needed} of the {size}, so nothing can commit");
         return Some((cause, Some("heal".to_owned())));
@@ -101,13 +102,13 @@ fn no_majority(view: &View) -> Option<Fault> {
 
 /// Describes the first leader whose command waits for a majority.
 fn cut_off(view: &View) -> Option<Fault> {
-    reach::voters(view).without(reach::with_majority(view)).iter().find_map(|id| {
+    connectivity::voters(view).without(connectivity::with_majority(view)).iter().find_map(|id| {
         let replica = view.replica(id);
         let own = replica.open.iter().filter(|it| it.replica == id);
         let mut known = own.filter_map(|it| replica.instance(*it));
         let command = known.find(|it| !it.phase.is_committed())?.payload.to_string();
         let (command, needed) = (text::cut(&command, COMMAND_MAX), view.quorums().slow());
-        let reached = reach::reached_by(view, id).len();
+        let reached = connectivity::reached_by(view, id).len();
         let cause = format!("{id} needs {needed} votes for {command}, and can get only {reached}");
         Some((cause, Some("heal".to_owned())))
     })

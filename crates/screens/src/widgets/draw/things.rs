@@ -4,7 +4,8 @@ use crate::cells::glyphs;
 use crate::command::action::ScreenAction;
 use crate::command::offer::{Offer, Thing};
 use crate::command::pane_key::PaneKey;
-use crate::model::context::{Context, reach};
+use crate::model::connectivity;
+use crate::model::context::Context;
 use crate::widgets::draw::values;
 use crate::widgets::draw::values::KEY;
 use crate::widgets::draw::{situation, welcome};
@@ -39,7 +40,7 @@ pub(crate) fn offers(thing: Thing, cx: &DrawContext) -> (String, Vec<Offer>) {
 /// where it moves no other offer.
 fn of_replica(id: ReplicaId, cx: &DrawContext) -> Vec<Offer> {
     if let Some(active) = cx.challenge_in_force() {
-        let own = active.possible.iter().filter(|line| line.ends_with(&id.to_string()));
+        let own = active.possible().iter().filter(|line| line.ends_with(&id.to_string()));
         return own.map(|line| Offer::line(line)).collect();
     }
     let replica = cx.view().replica(id);
@@ -65,7 +66,7 @@ fn of_replica(id: ReplicaId, cx: &DrawContext) -> Vec<Offer> {
 /// time, or the first would commit before the second begins.
 fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
     let view = cx.view();
-    let other = reach::next_serving(view, id)?;
+    let other = connectivity::next_serving(view, id)?;
     let brake = match () {
         () if view.conditions.paused => None,
         () if !cx.showing().is_live() && !cx.has_real_time() => Some("pause"),

@@ -7,9 +7,10 @@ use crate::cells::area::{split, take_top};
 use crate::cells::text;
 use crate::cells::text::cell;
 use crate::command::offer::Offer;
-use crate::model::context::failed_test::shows_only_messages;
-use crate::model::context::showing::Showing;
-use crate::model::context::{Context, reach};
+use crate::model::connectivity;
+use crate::model::context::Context;
+use crate::model::failed_test::shows_only_messages;
+use crate::model::showing::Showing;
 use crate::widgets::draw::draw_lines;
 use crate::widgets::frame::Frame;
 use crate::widgets::prose::Block;
@@ -63,7 +64,7 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
 
 fn invitations(cx: &Context) -> Vec<Invitation> {
     let target = cx.selection.target;
-    let other = reach::next_serving(cx.view(), target).unwrap_or(target);
+    let other = connectivity::next_serving(cx.view(), target).unwrap_or(target);
     let mut invitations = vec![
         (WRITE.to_owned(), "write a value".to_owned()),
         (format!("put x 2 @{other}"), format!("let {other} lead")),

@@ -1,0 +1,178 @@
+//! The results of the user's commands. One input may have several, as a batch or a paste does, and none
+//! may hide another. The answers to earlier proposals stay beside them for a while.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use crate::cells::text;
+use crate::model::context::Severity;
+use crate::model::feedback::notice::Source;
+use epaxos_observe::text::count::counted;
+
+/// A result of one line.
+#[derive(Clone, Debug)]
+struct Said {
+    text: String,
+    kind: ResultKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ResultKind {
+    /// The answer to a write, which only says that it is done.
+    Written,
+    /// Any other answer to a proposal.
+    Answer,
+    /// The output of another command.
+    Remark,
+}
+
+/// The results since the last input, and the latest answers.
+#[derive(Debug, Default)]
+pub(crate) struct Answers {
+    results: Results,
+    /// The answers to proposals, the newest first.
+    recent: VecDeque<RecentAnswer>,
+    has_answered: bool,
+}
+
+#[derive(Debug)]
+struct RecentAnswer {
+    source: Source,
+    text: String,
+    /// The first tick after it has arrived.
+    since: Option<Duration>,
+}
+
+#[derive(Debug, Default)]
+struct Results {
+    said: VecDeque<Said>,
+    /// The number of results that have left `said`.
+    omitted: usize,
+    /// The last error.
+    error: Option<String>,
+    /// The outputs of several lines, each with its command.
+    outputs: VecDeque<(String, Vec<String>)>,
+}
+
+impl Answers {
+    /// Begins the results of another input.
+    pub(crate) fn begin(&mut self) {
+        self.results = Results::default();
+    }
+
+    /// Whether no proposal has been answered.
+    pub(crate) fn is_empty(&self) -> bool {
+        !self.has_answered
+    }
+
+    /// Keeps an answer beyond the next input.
+    pub(crate) fn remember(&mut self, source: Source, text: String) {
+        self.recent.push_front(RecentAnswer { source, text, since: None });
+        self.recent.truncate(RECENT_MAX);
+        self.has_answered = true;
+    }
+
+    /// Forgets the answers that are no longer recent. Returns whether there were any.
+    pub(crate) fn tick(&mut self, now: Duration) -> bool {
+        let count = self.recent.len();
+        self.recent.retain_mut(|answer| now < *answer.since.get_or_insert(now) + RECENT_FOR);
+        self.recent.len() < count
+    }
+
+    pub(crate) fn add(&mut self, text: String, kind: ResultKind) {
+        let Results { said, omitted, .. } = &mut self.results;
+        said.push_back(Said { text, kind });
+        let writes = (0..said.len()).filter(|index| said[*index].kind == ResultKind::Written);
+        let surplus = writes.rev().nth(WRITES_MAX).or((said.len() > RESULTS_MAX).then_some(0));
+        if let Some(index) = surplus {
+            said.remove(index);
+            *omitted += 1;
+        }
+    }
+
+    pub(crate) fn add_error(&mut self, sentence: String) {
+        self.results.error = Some(sentence);
+    }
+
+    /// Forgets the error about a command.
+    pub(crate) fn withdraw_error(&mut self, command: &str) {
+        self.results.error.take_if(|error| error.starts_with(&format!("{command}:")));
+    }
+
+    pub(crate) fn add_output(&mut self, title: String, lines: Vec<String>) {
+        let outputs = &mut self.results.outputs;
+        outputs.push_back((title, lines));
+        if outputs.len() > OUTPUTS_MAX {
+            outputs.pop_front();
+        }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let Results { said, omitted, .. } = &self.results;
+        let count = (*omitted > 0).then(|| counted(*omitted, "earlier answer"));
+        count.into_iter().chain(said.iter().map(|said| said.text.clone())).collect()
+    }
+
+    /// Whether the results of one line are too many for a message.
+    pub(crate) fn overflow(&self) -> bool {
+        let said = &self.results.said;
+        said.len() > 1
+            && said.iter().map(|said| text::width(&said.text) + 2).sum::<usize>() > ONE_LINE
+    }
+
+    /// Returns the results of one line as a message, or the last one if they overflow.
+    pub(crate) fn message(&self) -> (String, Severity) {
+        let mut lines = self.lines();
+        if self.overflow() {
+            lines.drain(..lines.len() - 1);
+        }
+        let Results { said, error, .. } = &self.results;
+        lines.splice(0..0, error.clone());
+        let severity = match said.back().map(|said| said.kind) {
+            _ if error.is_some() => Severity::Bad,
+            Some(ResultKind::Written | ResultKind::Answer) => Severity::Good,
+            Some(ResultKind::Remark) | None => Severity::Plain,
+        };
+        (lines.join("; "), severity)
+    }
+
+    /// Returns the title and the lines of the window for all that is too long for a message.
+    pub(crate) fn window(&self) -> Option<(String, Vec<String>)> {
+        let answers = self.overflow().then(|| ("answers".to_owned(), self.lines()));
+        let outputs = self.results.outputs.iter().cloned().chain(answers);
+        outputs.reduce(|(title, mut lines), (next_title, next_lines)| {
+            lines.extend([String::new(), format!("{next_title}:")]);
+            lines.extend(next_lines);
+            (title, lines)
+        })
+    }
+
+    /// Returns the recent answers of a cluster that a message does not contain, the newest first.
+    pub(crate) fn beside<'a>(
+        &'a self,
+        source: Source,
+        message: &'a str,
+    ) -> impl Iterator<Item = &'a String> {
+        let own = self.recent.iter().filter(move |answer| answer.source == source);
+        own.map(|answer| &answer.text).skip_while(move |answer| message.contains(*answer))
+    }
+}
+
+/// The longest line, in columns, to show above the prompt. Longer ones open in a window, because a
+/// message covers what is there.
+pub(crate) const ONE_LINE: usize = 200;
+
+/// The most answers of earlier inputs.
+const RECENT_MAX: usize = 6;
+
+/// How long an answer stays beside later messages.
+const RECENT_FOR: Duration = Duration::from_secs(10);
+
+/// The most writes of one input whose answers are shown. A burst has thousands.
+const WRITES_MAX: usize = 3;
+
+/// The most results of one input.
+const RESULTS_MAX: usize = 512;
+
+/// The most long outputs of one input.
+const OUTPUTS_MAX: usize = 32;
