@@ -254,7 +254,7 @@ impl<'a> Story<'a> {
                         *own == content && route.starts_with(&sender) && !route.contains(&receiver)
                     });
                     // Replies without content look alike, but each answers another request.
-                    match same.filter(|_| !envelope.message.kind().name().ends_with("Reply")) {
+                    match same.filter(|_| !envelope.message.kind().is_reply()) {
                         Some((route, _)) => route.push_str(&receiver),
                         None => lines.push((sender + &receiver, content)),
                     }

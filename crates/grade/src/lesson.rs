@@ -53,13 +53,14 @@ fn play(
     for (index, step) in lesson.steps.iter().enumerate() {
         let output = perform(step, &mut session, cluster);
         let trace = cluster.take_trace();
+        let failure = session.take_failure();
         report.trace.push((step.heading.clone(), trace.clone()));
         report.stopped = output.as_ref().err().cloned();
         let Ok(output) = output else { break };
         for (_, expectation) in expectations(lesson).filter(|(after, _)| *after == index) {
             let line = expectation.line;
             let expected = expectation.to_string();
-            let mut verdict = judge(expectation, cluster, &output, &trace);
+            let mut verdict = judge(expectation, cluster, &output, &trace, failure.as_deref());
             if view.hidden.contains(&line) && verdict != ExpectationVerdict::Held {
                 verdict = ExpectationVerdict::NotSeen;
             }
@@ -79,9 +80,8 @@ fn play(
     }
     let mut unanswered = None;
     if report.is_passed() && !view.leaves_requests_open {
-        let mentions_errors =
-            expectations(lesson).any(|(_, own)| own.to_string().contains("failed"));
-        unanswered = cluster.wait_for_answers(mentions_errors);
+        let allows_errors = expectations(lesson).any(|(_, own)| own.expects_failure());
+        unanswered = cluster.wait_for_answers(allows_errors);
     }
     let mut findings = cluster.all_findings();
     findings.extend(unanswered);
@@ -129,6 +129,7 @@ fn judge(
     cluster: &mut ExternalCluster,
     output: &[String],
     trace: &[String],
+    failure: Option<&str>,
 ) -> ExpectationVerdict {
     if expectation.is_internal() {
         return ExpectationVerdict::NotSeen;
@@ -137,9 +138,7 @@ fn judge(
         Ok(Ok(())) => ExpectationVerdict::Held,
         Ok(Err(reason)) | Err(reason) => {
             // A failed command of this step may be the cause.
-            let failure = output.iter().find(|line| line.contains(" failed: "));
-            let reasons = std::iter::once(&reason).chain(failure);
-            let reasons = reasons.map(String::as_str).collect::<Vec<_>>();
+            let reasons: Vec<&str> = std::iter::once(reason.as_str()).chain(failure).collect();
             ExpectationVerdict::NotHeld(reasons.join("; "))
         }
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::script::command::{Inspection, ScriptCommand};
-use crate::script::session::Session;
+use crate::script::session::{FAILED, Session};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::text::former_names::{former_wording, wording_with_hold};
 
@@ -82,6 +82,13 @@ impl Expectation {
                 INTERNAL.iter().any(|word| text.contains(word))
             }
         }
+    }
+
+    /// Whether the author expects that a proposal fails.
+    pub fn expects_failure(&self) -> bool {
+        self.is_about_output()
+            && self.count != ExpectedCount::Exactly(0)
+            && self.text.contains(FAILED)
     }
 
     /// Whether the expectation concerns the output of commands.

@@ -35,6 +35,8 @@ pub struct Session {
     pub at: ReplicaId,
     /// The proposals that have ended without a known outcome.
     failed: BTreeMap<RequestId, Operation>,
+    /// The first line about a failed proposal since [`Self::take_failure`].
+    failure: Option<String>,
     /// The number of writes in all bursts so far. It is the next value, so all values differ.
     bursts: u64,
     watch: Option<Watch>,
@@ -48,6 +50,9 @@ pub struct Unanswered {
     /// Those that have ended with an error.
     pub failed: Vec<Operation>,
 }
+
+/// The word with which the output reports a failed proposal. Lessons quote it.
+pub(crate) const FAILED: &str = "failed";
 
 /// How often a session that waits looks for answers.
 const ANSWER_POLL: Duration = Duration::from_millis(20);
@@ -268,15 +273,28 @@ impl Session {
         }
     }
 
+    /// Returns the line about the first proposal that has failed since the last call.
+    pub fn take_failure(&mut self) -> Option<String> {
+        self.failure.take()
+    }
+
     /// Formats the new answers, followed by the open proposals.
     fn answers(&mut self, cluster: &mut impl Cluster) -> Vec<String> {
-        let line = |Answer { proposal: Proposal { operation, stage, .. }, result, .. }| match result
-        {
-            Ok(outcome) => format!("{operation} = {outcome}"),
-            Err(error) if stage == Stage::Sent => format!("{operation} failed: {error}"),
-            Err(error) => format!("{operation} failed: {error}; its outcome is unknown"),
-        };
-        self.take_answers(cluster).into_iter().map(line).chain(open_proposals(cluster)).collect()
+        let answers = self.take_answers(cluster);
+        if self.failure.is_none() {
+            self.failure = answers.iter().find(|answer| answer.result.is_err()).map(answer_line);
+        }
+        answers.iter().map(answer_line).chain(open_proposals(cluster)).collect()
+    }
+}
+
+fn answer_line(
+    Answer { proposal: Proposal { operation, stage, .. }, result, .. }: &Answer,
+) -> String {
+    match result {
+        Ok(outcome) => format!("{operation} = {outcome}"),
+        Err(error) if *stage == Stage::Sent => format!("{operation} {FAILED}: {error}"),
+        Err(error) => format!("{operation} {FAILED}: {error}; its outcome is unknown"),
     }
 }
 

@@ -53,10 +53,7 @@ impl Feedback {
             Notice::Message(text, severity) => self.set_message(text, severity),
             Notice::Position(sentence) => self.set_message(sentence, Severity::Plain),
             Notice::Breakpoint(sentence) => self.set_message(sentence, Severity::Bad),
-            Notice::Failure(sentence) => {
-                self.answers.add_error(sentence.clone());
-                self.set_message(sentence, Severity::Bad);
-            }
+            Notice::Failure(sentence) => self.show_error(sentence, None),
             Notice::Output { title, lines } => self.show_output(title, lines),
             Notice::Window { title, lines } => {
                 self.output = Some((title, lines));
@@ -91,6 +88,11 @@ impl Feedback {
         self.revision += 1;
     }
 
+    fn show_error(&mut self, sentence: String, proposal: Option<String>) {
+        self.answers.add_error(sentence.clone(), proposal);
+        self.set_message(sentence, Severity::Bad);
+    }
+
     fn show_output(&mut self, title: String, lines: Vec<String>) {
         match lines.as_slice() {
             [] => {}
@@ -117,7 +119,7 @@ impl Feedback {
     fn show_answer(&mut self, AnswerNotice { name, result, source, remark }: AnswerNotice) {
         let outcome = match result {
             Ok(outcome) => outcome,
-            Err(sentence) => return self.show(Notice::Failure(sentence)),
+            Err(sentence) => return self.show_error(sentence, Some(name)),
         };
         let listing = listing(&outcome);
         let line = match listing {

@@ -60,6 +60,17 @@ impl MessageKind {
     /// All kinds, in the order in which an instance needs them.
     pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
 
+    /// Whether such a message answers the request of the same name.
+    pub fn is_reply(self) -> bool {
+        use MessageKind::{
+            AcceptReply, CloseReply, PreAcceptReply, RecoverReply, SealReply, ValidateReply,
+        };
+        matches!(
+            self,
+            PreAcceptReply | AcceptReply | RecoverReply | ValidateReply | SealReply | CloseReply
+        )
+    }
+
     /// Whether such messages change the members, and concern no instance.
     pub fn is_change(self) -> bool {
         self >= Self::Seal

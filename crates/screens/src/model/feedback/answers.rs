@@ -50,6 +50,8 @@ struct Results {
     omitted: usize,
     /// The last error.
     error: Option<String>,
+    /// The name of the proposal that it is about.
+    failed: Option<String>,
     /// The outputs of several lines, each with its command.
     outputs: VecDeque<(String, Vec<String>)>,
 }
@@ -90,13 +92,17 @@ impl Answers {
         }
     }
 
-    pub(crate) fn add_error(&mut self, sentence: String) {
+    /// `proposal` is the name of the one that has failed.
+    pub(crate) fn add_error(&mut self, sentence: String, proposal: Option<String>) {
         self.results.error = Some(sentence);
+        self.results.failed = proposal;
     }
 
-    /// Forgets the error about a command.
-    pub(crate) fn withdraw_error(&mut self, command: &str) {
-        self.results.error.take_if(|error| error.starts_with(&format!("{command}:")));
+    /// Forgets the error about a proposal.
+    pub(crate) fn withdraw_error(&mut self, proposal: &str) {
+        if self.results.failed.as_deref() == Some(proposal) {
+            self.results.error = None;
+        }
     }
 
     pub(crate) fn add_output(&mut self, title: String, lines: Vec<String>) {

@@ -62,11 +62,10 @@ impl Outage {
         let Some(at) = self.receiver.filter(|at| self.failed.contains(*at)) else {
             return Err(error.clone());
         };
-        // An error of the system, such as a refused connection, names no replica.
-        let cause = if error.contains(&at.to_string()) {
-            error.clone()
-        } else {
-            format!("{at} is unreachable: {error}")
+        // The error then comes from the system, such as a refused connection, and names no replica.
+        let cause = match view.replica(at).unreachable {
+            Some(_) => format!("{at} is unreachable: {error}"),
+            None => error.clone(),
         };
         Err(match connectivity::next_serving(view, at) {
             Some(other) => format!("{cause}; try @{other}, which is up"),

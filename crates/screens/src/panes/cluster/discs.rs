@@ -102,11 +102,8 @@ impl Disc<'_> {
             return frame.add_shape(Shape::line("dot", &[centre], cx.theme().dim()));
         }
         let style = kind_style(cx.theme(), kind);
-        let [disc, letter] = if kind.name().ends_with("Reply") {
-            ["disc hollow", "letter"]
-        } else {
-            ["disc", "letter inverse"]
-        };
+        let [disc, letter] =
+            if kind.is_reply() { ["disc hollow", "letter"] } else { ["disc", "letter inverse"] };
         if cx.chosen_input() == Some(PendingInput::Deliver(id)) {
             frame.add_shape(Shape::line("halo", &[centre], cx.theme().accent()));
         }

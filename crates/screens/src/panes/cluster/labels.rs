@@ -73,7 +73,7 @@ pub(super) fn wordings(marker: &Marker, cx: &Context) -> Vec<String> {
             let verdict = if differs { "differs" } else { "same" };
             vec![format!("{name}, {verdict}"), format!("reply, {verdict}"), verdict.to_owned()]
         }
-        _ if name.ends_with("Reply") => vec![name.to_owned(), "reply".to_owned()],
+        _ if marker.kind.is_reply() => vec![name.to_owned(), "reply".to_owned()],
         (_, Some(payload)) if names_instance(marker.kind) => {
             vec![
                 format!(
@@ -138,7 +138,7 @@ fn with_arrow(map: &Map, link: LinkId, name: &str) -> String {
 /// Returns the sign of a message: a dot for a request or a circle for a reply, and its first letter.
 fn sign(kind: MessageKind) -> String {
     let name = kind.name();
-    format!("{}{}", if name.ends_with("Reply") { '○' } else { '●' }, &name[..1])
+    format!("{}{}", if kind.is_reply() { '○' } else { '●' }, &name[..1])
 }
 
 /// A message of the background.
