@@ -11,10 +11,6 @@ use crate::net::peers::handshake::{
 };
 use epaxos_protocol::terms::id::ReplicaId;
 
-/// Metadata key: the other members, all of which must have transactions. During a rolling upgrade or a rollback, a
-/// peer of release e264324a would otherwise refuse transactions while a member is down.
-const TRANSACTING: &str = "epaxos-transacting";
-
 /// Reads the introduction that the replica `to` has received.
 pub(super) fn read(metadata: &MetadataMap, to: ReplicaId) -> Result<Introduction, HelloError> {
     let (hello, mut history) = (Hello::parse(metadata)?, PeerHistory::parse(metadata)?);
@@ -38,9 +34,6 @@ pub(super) fn write(peers: &Peers, footprint: Option<Footprint>) -> MetadataMap 
     let mut metadata = MetadataMap::new();
     peers.hello().write(&mut metadata);
     peers.history(footprint).write(peers.founders(), &mut metadata);
-    let others = peers.me.replica.successors(peers.me.endpoints.len());
-    let others: Vec<_> = others.map(|id| id.to_string()).collect();
-    insert(&mut metadata, TRANSACTING, &others.join(" "));
     metadata
 }
 

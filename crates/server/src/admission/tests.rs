@@ -385,7 +385,6 @@ async fn a_peer_may_name_further_features_and_omit_its_history() {
 async fn the_introduction_has_what_the_last_release_reads() {
     let metadata = replica(1, 1).0.introduce(ReplicaId(0)).await;
     assert_eq!(metadata.get(SUPPORTS).unwrap(), FEATURES);
-    assert_eq!(metadata.get("epaxos-transacting").unwrap(), "R2 R3 R4 R0");
 }
 
 #[tokio::test]
