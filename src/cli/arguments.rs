@@ -489,6 +489,8 @@ Examples:
   epaxos-tui replica --id 0 --config config.json
   epaxos-tui propose --config config.json put x 1
 
+docs/reference/options.md lists the advanced options of a cluster.
+
 Exit status: 0 for success, 1 for a failure, 2 for a wrong command line, 128 + N after signal N.
 Output files are complete even after a signal.";
 

@@ -1,4 +1,4 @@
-//! What `-h` shows: the main options of a command, on one screen. `--help` has all, and the examples.
+//! What `-h` shows: the main options of a command, on one screen. `--help` has the others, and the examples.
 
 use clap::{Arg, Command};
 
@@ -37,8 +37,8 @@ pub(crate) fn with_short_help(command: Command) -> Command {
     let pointer = match (main, &examples) {
         (None, None) => return command,
         (None, Some(_)) => "--help has examples.",
-        (Some(_), None) => "--help has all options.",
-        (Some(_), Some(_)) => "--help has all options, and examples.",
+        (Some(_), None) => "--help has more options.",
+        (Some(_), Some(_)) => "--help has more options, and examples.",
     };
     command.after_help(pointer).after_long_help(examples.unwrap_or_default())
 }

@@ -1,4 +1,4 @@
-//! The options of a replica, which all commands with a cluster share.
+//! The options of a replica, which all commands with a cluster share. `docs/reference/options.md` lists the hidden ones.
 
 use std::num::NonZeroU64;
 use std::path::PathBuf;
@@ -29,7 +29,7 @@ pub(crate) struct Behaviour {
     #[arg(long, value_name = "ring|nearest", value_parser = KnownValues::new(parse_quorum, ["ring", "nearest"]), hide_possible_values = true, help_heading = "Cluster")]
     pub quorum: Option<QuorumOrder>,
     /// Commit conflicting commands in one round trip; for three replicas in memory
-    #[arg(long, conflicts_with_all = ["data", "no_thrifty"], help_heading = "Cluster")]
+    #[arg(long, conflicts_with_all = ["data", "no_thrifty"], hide = true)]
     pub single_acceptor: bool,
     /// Combine waiting proposals into batches [default for clients; not for typed commands and scripts]
     #[arg(long, overrides_with = "no_batch", help_heading = "Cluster")]
@@ -38,7 +38,7 @@ pub(crate) struct Behaviour {
     #[arg(long, help_heading = "Cluster")]
     pub no_batch: bool,
     /// Defer new commands for a key while COUNT of the leader's instances for it wait in a conflict [default: 12 for replica and bench, else never]
-    #[arg(long, value_name = "COUNT|never", value_parser = KnownValues::new(parse_hold_after, ["never"]), hide_possible_values = true, help_heading = "Cluster")]
+    #[arg(long, value_name = "COUNT|never", value_parser = KnownValues::new(parse_hold_after, ["never"]), hide_possible_values = true, hide = true)]
     pub hold_after: Option<HoldAfter>,
     /// Choose when clients receive their answer
     #[arg(long, value_name = "WHEN", value_enum, default_value_t = ReplyOnArgument::Execute, help_heading = "Cluster")]
@@ -47,7 +47,7 @@ pub(crate) struct Behaviour {
     #[arg(long, value_name = "TIME|never", value_parser = KnownValues::new(parse_timeout, ["never"]), hide_possible_values = true, default_value = "3s", help_heading = "Cluster")]
     pub recover_after: Timeout,
     /// Ask a peer for a decision that has blocked the execution for TIME, at least 300ms
-    #[arg(long, value_name = "TIME|never", value_parser = KnownValues::new(parse_timeout, ["never"]), hide_possible_values = true, default_value = "300ms", help_heading = "Cluster")]
+    #[arg(long, value_name = "TIME|never", value_parser = KnownValues::new(parse_timeout, ["never"]), hide_possible_values = true, default_value = "300ms", hide = true)]
     pub ask_after: Timeout,
     /// Set the random seed for recovery timeouts and simulated message loss
     #[arg(long, value_name = "S", default_value_t = 0, help_heading = "Cluster")]
@@ -62,31 +62,31 @@ pub(crate) struct Behaviour {
     #[arg(long, value_name = "COUNT", default_value_t = RETAIN, help_heading = "Log retention")]
     pub retain: u64,
     /// Retain at most SIZE of executed commands of each leader, such as 4MiB
-    #[arg(long, value_name = "SIZE", default_value_t = Size(RETAIN_BYTES), help_heading = "Log retention")]
+    #[arg(long, value_name = "SIZE", default_value_t = Size(RETAIN_BYTES), hide = true)]
     pub retain_bytes: Size,
     /// Retain at most COUNT commands for a lagging replica, then truncate without it
     #[arg(long, value_name = "COUNT", default_value_t = MAX_LAG, help_heading = "Log retention")]
     pub max_lag: u64,
     /// Retain at most SIZE of commands for a lagging replica, then truncate without it
-    #[arg(long, value_name = "SIZE", default_value_t = Size(MAX_LAG_BYTES), help_heading = "Log retention")]
+    #[arg(long, value_name = "SIZE", default_value_t = Size(MAX_LAG_BYTES), hide = true)]
     pub max_lag_bytes: Size,
     /// Report the execution progress to the other replicas after every COUNT commands
-    #[arg(long, value_name = "COUNT", default_value_t = GOSSIP_EVERY, value_parser = clap::value_parser!(u64).range(1..), help_heading = "Log retention")]
+    #[arg(long, value_name = "COUNT", default_value_t = GOSSIP_EVERY, value_parser = clap::value_parser!(u64).range(1..), hide = true)]
     pub gossip_every: u64,
     /// Report the execution progress also after every SIZE of commands
-    #[arg(long, value_name = "SIZE", default_value_t = Size(GOSSIP_BYTES), help_heading = "Log retention")]
+    #[arg(long, value_name = "SIZE", default_value_t = Size(GOSSIP_BYTES), hide = true)]
     pub gossip_bytes: Size,
     /// Fetch missed decisions when at least COUNT are missing
-    #[arg(long, value_name = "COUNT", default_value_t = FETCH_AFTER, value_parser = clap::value_parser!(u64).range(1..), help_heading = "Log retention")]
+    #[arg(long, value_name = "COUNT", default_value_t = FETCH_AFTER, value_parser = clap::value_parser!(u64).range(1..), hide = true)]
     pub fetch_after: u64,
     /// Let the transfer of a snapshot outlast late parts, and the writes during it [default for replica]
-    #[arg(long, help_heading = "Log retention")]
+    #[arg(long, hide = true)]
     pub resume_snapshots: bool,
     /// Lower a built-in threshold, such as fetch-size=2, as the scripts of 'sim' require; for replicas in memory
-    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_threshold, conflicts_with = "data", help_heading = "Log retention")]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_threshold, conflicts_with = "data", hide = true)]
     pub threshold: Vec<(String, u64)>,
     /// Let replicas forget conflicts without a fence, which can decide an instance twice; for replicas in memory
-    #[arg(long, conflicts_with = "data", help_heading = "Log retention")]
+    #[arg(long, conflicts_with = "data", hide = true)]
     pub unsafe_forgetting: bool,
     /// Make a replica panic once, when a command names this key, such as R2=boom
     #[arg(long, value_name = "R=KEY", value_parser = parse_panic_at, hide = true)]
@@ -164,6 +164,29 @@ impl From<ReplyOnArgument> for ReplyOn {
         match argument {
             ReplyOnArgument::Execute => Self::Execute,
             ReplyOnArgument::Commit => Self::Commit,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Command;
+
+    use super::*;
+
+    #[test]
+    fn the_reference_lists_each_hidden_option_with_its_default() {
+        let page = include_str!("../../../docs/reference/options.md");
+        let options = Behaviour::augment_args(Command::new("replica"));
+        // `--panic-at` only serves the tests.
+        let hidden =
+            options.get_arguments().filter(|it| it.is_hide_set() && it.get_id() != "panic_at");
+        for option in hidden {
+            let name = format!("| `--{}", option.get_long().unwrap());
+            let row = page.lines().find(|row| row.starts_with(&name)).expect(&name);
+            for default in option.get_default_values() {
+                assert!(row.contains(&format!("| {} |", default.display())), "{row}: {default:?}");
+            }
         }
     }
 }
