@@ -174,7 +174,8 @@ impl Dialogue {
                     print(&file.text)?;
                 }
                 UiEffect::Write(file) => {
-                    self.monitor.tell(write_export(&file, self.visit.folder()));
+                    let result = write_export(&file, self.visit.folder());
+                    self.monitor.finish_export(&file.target, result);
                 }
                 // All others concern the screen.
                 _ => {}

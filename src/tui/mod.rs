@@ -445,6 +445,9 @@ impl TerminalMonitor<'_> {
             // A terminal that does not know the sequence may have printed it.
             self.screen.invalidate();
         }
+        if let Some(export) = &result.written {
+            self.app.call(|monitor| monitor.note_written(export));
+        }
         if let Some(finished) = result.result {
             self.app.call(|monitor| monitor.finish_task(&result.ticket, finished));
         }

@@ -19,7 +19,7 @@ use epaxos_screens::Task;
 use epaxos_screens::TaskResult;
 use epaxos_screens::Ticket;
 use epaxos_screens::cells::theme::Theme;
-use epaxos_screens::exporting::ExportedFile;
+use epaxos_screens::exporting::{Export, ExportedFile};
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
 
@@ -32,6 +32,8 @@ pub(super) struct WorkerResult {
     pub result: Option<TaskResult>,
     /// An escape sequence for the terminal. Only the screen may write to the terminal.
     pub escape_sequence: Option<String>,
+    /// The export that it has written.
+    pub written: Option<Export>,
     /// Whether the worker was to write a file.
     is_of_file: bool,
 }
@@ -42,6 +44,7 @@ impl WorkerResult {
             ticket: Ticket::default(),
             result: Some(TaskResult::Said(said)),
             escape_sequence: None,
+            written: None,
             is_of_file: false,
         }
     }
@@ -116,7 +119,11 @@ impl Workers {
     /// Runs a task of the monitor, and writes its file.
     pub(crate) fn run(&mut self, task: Task, folder: Option<StateFolder>) {
         self.spawn(task.ticket(), task.makes_file(), move || match task.run() {
-            Some(TaskResult::File(file)) => WorkerResult::new(write_export(&file, folder.as_ref())),
+            Some(TaskResult::File(file)) => {
+                let said = write_export(&file, folder.as_ref());
+                let written = said.is_ok().then_some(file.target);
+                WorkerResult { written, ..WorkerResult::new(said) }
+            }
             result => WorkerResult { result, ..WorkerResult::new(Ok(String::new())) },
         });
     }

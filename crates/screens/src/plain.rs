@@ -12,6 +12,7 @@ use std::time::Duration;
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
 use crate::command::action::ScreenAction;
+use crate::command::exporting::Export;
 use crate::command::front_end::FrontEnd;
 use crate::command::line::Line;
 use crate::model::context::RunKind;
@@ -171,7 +172,15 @@ impl PlainMonitor {
         self.check_turn();
     }
 
-    /// Tells the result of an effect, such as an export.
+    /// Tells the result of [`UiEffect::Write`].
+    pub fn finish_export(&mut self, export: &Export, result: Result<String, String>) {
+        if result.is_ok() {
+            self.monitor.note_written(export);
+        }
+        self.tell(result);
+    }
+
+    /// Tells the result of another effect.
     pub fn tell(&mut self, result: Result<String, String>) {
         match result {
             Ok(sentence) => self.said.push(sentence),

@@ -7,7 +7,7 @@ mod performing;
 mod runs;
 mod wins;
 
-use crate::command::exporting::Export;
+use crate::command::exporting::{Export, ExportFormat};
 use crate::command::ids::Screen;
 use crate::model::context::Context;
 use crate::model::context::MonitorSettings;
@@ -89,6 +89,14 @@ impl Monitor {
         let saved = place.and_then(|place| Export::of_run(place.to_owned(), false).ok());
         self.context.timeline.set_place(saved.and_then(|export| export.file));
         self
+    }
+
+    /// Notes that the front end has written an export. A saved run is in that place from now on.
+    pub fn note_written(&mut self, export: &Export) {
+        if export.format == ExportFormat::Run {
+            self.context.timeline.set_place(export.file.clone());
+            self.context.settings.kept_runs.extend(export.run_name().map(str::to_owned));
+        }
     }
 
     /// Like [`Self::with_recording`], and says what the user has opened under this name.

@@ -145,3 +145,14 @@ fn what_cannot_be_written_is_refused_with_its_cause() {
     let remark = written(&mut user, "export recording").remark;
     assert_eq!(remark.as_deref(), Some("it has no bookmarks, which save NAME keeps"));
 }
+
+#[test]
+fn a_run_has_a_name_only_once_it_is_written() {
+    let mut user = User::conflict(crate::LARGE);
+    crate::times::command(&mut user, "save talk");
+    assert_eq!(user.app.context().timeline.place(), None);
+    let Some(UiEffect::Write(file)) = user.effects.pop() else { panic!("no file") };
+    user.app.call(|monitor| monitor.note_written(&file.target));
+    assert_eq!(user.app.context().timeline.place(), Some("talk"));
+    assert!(user.app.context().settings.kept_runs.contains("talk"));
+}

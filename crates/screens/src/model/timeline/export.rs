@@ -44,12 +44,7 @@ pub(crate) fn start_export(
             let run_tree = cx.timeline.run_tree.clone();
             Box::new(move || Ok((comparison(run_tree, branch)?, None)))
         }
-        ExportFormat::Run => {
-            let make = make_saved_run(cx)?;
-            cx.timeline.place.clone_from(&target.file);
-            cx.settings.kept_runs.extend(target.run_name().map(str::to_owned));
-            make
-        }
+        ExportFormat::Run => make_saved_run(cx)?,
     };
     let remark = what_it_lacks(cx, format);
     let work = Work::export(move || match make() {
