@@ -1,13 +1,13 @@
 //! The command line: parses the arguments, runs the command, and reports errors.
 
 mod arguments;
-mod asked_help;
+mod help_request;
 // Opens the monitor of a cluster in other processes.
 mod attach;
-mod audiences;
 mod background_writer;
 mod backup;
 mod bench;
+mod command_groups;
 // Creates a certificate authority, and issues certificates.
 mod certs;
 mod challenges;
@@ -53,8 +53,8 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches};
 
 use crate::cli::arguments::{Arguments, CliCommand, SimArguments};
-use crate::cli::audiences::with_audiences;
 use crate::cli::cluster_options::{cluster_size, read_topology};
+use crate::cli::command_groups::with_audiences;
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::output::{is_closed_pipe, print};
@@ -72,7 +72,7 @@ pub fn main() -> ExitCode {
     let command = || with_audiences(with_short_help(Arguments::command()));
     let matches = command().try_get_matches_from(&words);
     let matches =
-        matches.unwrap_or_else(|error| asked_help::checked(error, &command(), &words).exit());
+        matches.unwrap_or_else(|error| help_request::checked(error, &command(), &words).exit());
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let result = dispatch(arguments);
     let signal = result.as_ref().err().and_then(|error| error.downcast_ref().copied());

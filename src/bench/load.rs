@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-use crate::bench::due::{Pace, RequestSchedule, mean_interval};
+use crate::bench::pacing::{Pace, RequestSchedule, mean_interval};
 use crate::bench::sample::Sample;
 use crate::bench::workload::{RandomOperations, Workload};
 use epaxos_protocol::terms::command::{Command, Operation, RequestId};

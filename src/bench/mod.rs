@@ -8,8 +8,8 @@
 //! `cleanup` removes the keys afterwards.
 
 pub(crate) mod cleanup;
-pub mod due;
 pub mod load;
+pub mod pacing;
 pub(crate) mod plot;
 pub(crate) mod report;
 pub mod sample;

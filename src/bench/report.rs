@@ -7,8 +7,8 @@ use indicatif::HumanCount;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
+use crate::bench::pacing::Pace;
 use crate::bench::sample::median;
 use crate::bench::{BenchmarkPlan, Measurement, Round};
 use epaxos_protocol::terms::instance::Path;

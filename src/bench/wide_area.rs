@@ -6,8 +6,8 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::bench::Measurement;
-use crate::bench::due::{Pace, mean_interval};
 use crate::bench::load::{Limit, Load};
+use crate::bench::pacing::{Pace, mean_interval};
 use crate::bench::sample::Sample;
 use epaxos_core::script::topology::{name_of, to_words};
 use epaxos_core::sim::closed_loop::ClosedLoop;

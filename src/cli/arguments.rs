@@ -4,17 +4,17 @@
 
 pub(crate) mod attach;
 pub(crate) mod backup;
-pub(crate) mod behaviour;
 pub(crate) mod bench;
 pub(crate) mod certs;
 pub(crate) mod class;
-mod first;
+mod first_replicas;
 pub(crate) mod host;
-pub(crate) mod known;
+pub(crate) mod known_values;
 pub(crate) mod members;
 pub(crate) mod outputs;
 pub(crate) mod propose;
 pub(crate) mod replica;
+pub(crate) mod replica_options;
 pub(crate) mod screen;
 pub(crate) mod size;
 pub(crate) mod status;
@@ -32,12 +32,11 @@ use clap_complete::Shell;
 
 use crate::cli::arguments::attach::AttachArguments;
 use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
-use crate::cli::arguments::behaviour::Behaviour;
 use crate::cli::arguments::bench::BenchArguments;
 use crate::cli::arguments::certs::CertsArguments;
 use crate::cli::arguments::class::ClassArguments;
-use crate::cli::arguments::first::FirstReplicas;
-use crate::cli::arguments::known::{
+use crate::cli::arguments::first_replicas::FirstReplicas;
+use crate::cli::arguments::known_values::{
     KnownValues, SIZES, lessons_and_challenges, parse_cluster_size, scenarios,
 };
 use crate::cli::arguments::members::MembersArguments;
@@ -45,6 +44,7 @@ use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::outputs::file_of;
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::arguments::replica::ReplicaArguments;
+use crate::cli::arguments::replica_options::Behaviour;
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::arguments::status::StatusArguments;
 use crate::cli::arguments::tls::TlsArguments;

@@ -16,8 +16,8 @@ use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::files::write_error;
 use crate::cli::output::print;
-use epaxos_files::large;
-use epaxos_files::large::NewFile;
+use epaxos_files::binary;
+use epaxos_files::binary::NewFile;
 use epaxos_files::streams;
 use epaxos_server::net::formats::backup_file::{BackupHeader, BackupReader};
 use epaxos_server::storage::identity::StorageIdentity;
@@ -28,7 +28,7 @@ use epaxos_server::storage::restore;
 pub(crate) fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
     let path = &arguments.file;
     // This waits for the reader of a named pipe, so a signal must still end the process.
-    let stream = large::open_stream("the backup", path).map_err(write_error)?;
+    let stream = binary::open_stream("the backup", path).map_err(write_error)?;
     let progress = Progress::new()?;
     let write = |target: Target<'_>| match &arguments.data {
         Some(data) => folders::back_up(data, target.file(), arguments.accept_loss, &progress),
@@ -71,8 +71,8 @@ pub(crate) fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
     if file.is_file() && file != Path::new("-") {
         verify(file, &progress).with_context(unreadable)?;
     }
-    let mut reader =
-        BackupReader::open(large::open(file).with_context(unreadable)?).with_context(unreadable)?;
+    let mut reader = BackupReader::open(binary::open(file).with_context(unreadable)?)
+        .with_context(unreadable)?;
     let header = reader.header();
     let items = std::iter::from_fn(|| reader.next_item().map_err(io::Error::other).transpose());
     let mut random = [0; size_of::<u128>()];
@@ -92,7 +92,7 @@ pub(crate) fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
 }
 
 fn verify(file: &Path, progress: &Progress) -> anyhow::Result<()> {
-    let mut reader = BackupReader::open(large::open(file)?)?;
+    let mut reader = BackupReader::open(binary::open(file)?)?;
     progress.begin(format!("reading {}", file.display()), reader.header().items());
     while reader.next_item()?.is_some() {
         progress.advance(1)?;

@@ -1,7 +1,7 @@
 //! `epaxos-tui bench`: measures a cluster under load.
 
-mod bar;
 mod cases;
+mod progress_bar;
 
 use std::io::Write;
 use std::path::Path;
@@ -15,8 +15,8 @@ use crate::bench::wide_area::{WideAreaReport, measure_virtually};
 use crate::bench::workload::Workload;
 use crate::bench::{BenchmarkTarget, Round, cleanup, plot};
 use crate::cli::arguments::bench::BenchArguments;
-use crate::cli::bench::bar::Bar;
 use crate::cli::bench::cases::Case;
+use crate::cli::bench::progress_bar::Bar;
 use crate::cli::cluster_options::read_config;
 use crate::cli::files::open_output;
 use crate::cli::interrupt::Interrupt;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::cli::arguments::ClusterArguments;
-use crate::cli::arguments::behaviour::Behaviour;
+use crate::cli::arguments::replica_options::Behaviour;
 use crate::cli::error::UsageError;
 use crate::cli::output::warn_about;
 use epaxos_core::script::topology;

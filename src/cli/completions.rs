@@ -9,7 +9,7 @@ use clap::{Command, CommandFactory, ValueHint};
 use clap_complete::Shell;
 
 use crate::cli::arguments::Arguments;
-use crate::cli::arguments::known::{EXPORTS, lessons_and_challenges, scenarios};
+use crate::cli::arguments::known_values::{EXPORTS, lessons_and_challenges, scenarios};
 
 /// Returns the completion script for a shell.
 pub(crate) fn script(shell: Shell) -> String {

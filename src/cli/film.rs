@@ -19,7 +19,7 @@ use crate::cli::resources::{self, ClusterRoom};
 use crate::tui::log_pane;
 use epaxos_core::script::service::ScriptRequest;
 use epaxos_core::script::service::Service;
-use epaxos_files::alarm::Alarm;
+use epaxos_files::write_alarm::Alarm;
 use epaxos_files::{FileKind, read_text};
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::control::request::Report;

@@ -49,7 +49,7 @@ mod tests {
 
     use super::*;
     use crate::cli::arguments::Arguments;
-    use crate::cli::audiences::with_audiences;
+    use crate::cli::command_groups::with_audiences;
 
     fn too_long(command: &mut Command) -> Vec<String> {
         let help = command.render_help().to_string();

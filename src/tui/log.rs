@@ -1,6 +1,6 @@
 //! Collects the log of the program, and draws it for the log screen.
 
-mod turning_points;
+mod cluster_events;
 
 use std::sync::Arc;
 
@@ -15,9 +15,9 @@ use tui_logger::{TuiLoggerLevelOutput, TuiLoggerSmartWidget, TuiWidgetEvent, Tui
 
 use epaxos_screens::cells::theme::Theme;
 use epaxos_screens::pane_key::LogKey;
-use epaxos_screens::panes::log::{LogPane, ProgramLog};
+use epaxos_screens::panes::debug_log::{LogPane, ProgramLog};
 
-pub(super) use turning_points::log_turning_points;
+pub(super) use cluster_events::log_turning_points;
 
 /// Returns a layer for `tracing` that collects the entries of the log screen: those of this program
 /// from level DEBUG, and those of its libraries from level INFO.

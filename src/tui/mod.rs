@@ -25,7 +25,7 @@ pub(crate) mod terminal;
 
 pub mod clusters;
 pub(crate) mod environment;
-pub(crate) mod visit;
+pub(crate) mod start_and_end;
 
 mod asciicast;
 mod ending;
@@ -49,13 +49,13 @@ use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
 use crate::tui::input::Inputs;
 use crate::tui::input::parser::TerminalInput;
 use crate::tui::pacing::{Pacing, REPORTS_MAX};
+use crate::tui::start_and_end::{Visit, write_hand_in};
 use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
-use crate::tui::visit::{Visit, write_hand_in};
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::script::service::ScriptRequest;
-use epaxos_files::alarm::Alarm;
 use epaxos_files::streams;
+use epaxos_files::write_alarm::Alarm;
 use epaxos_screens::FrontEnd;
 use epaxos_screens::Monitor;
 use epaxos_screens::app::screen_event::ScreenEvent;

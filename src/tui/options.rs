@@ -4,13 +4,13 @@ use tokio_util::sync::CancellationToken;
 
 use crate::tui::state_folder::StateFolder;
 use epaxos_core::timeline::tree::RunTree;
-use epaxos_files::alarm::Alarm;
 use epaxos_files::output::OutputStream;
+use epaxos_files::write_alarm::Alarm;
 use epaxos_screens::FailedTest;
 use epaxos_screens::RunKind;
 use epaxos_screens::cells::theme::Theme;
 use epaxos_screens::command::keys::KeyBindings;
-use epaxos_screens::panes::log::LogPane;
+use epaxos_screens::panes::debug_log::LogPane;
 use epaxos_screens::screens;
 
 /// The options of the monitor.

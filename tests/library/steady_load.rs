@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use epaxos_core::script::topology::named;
 use epaxos_core::sim::closed_loop::ClosedLoop;
-use epaxos_core::sim::steady::{WAIT_MAX, check_steady_load};
+use epaxos_core::sim::steady_load::{WAIT_MAX, check_steady_load};
 use epaxos_protocol::replica::{HOLD_AFTER, Options};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::terms::command::{Listing, Operation};

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use assert_cmd::Command;
 use epaxos_server::ClusterOptions;
-use epaxos_tui::bench::due::Pace;
 use epaxos_tui::bench::load::{CallMode, Limit, Load, Progress};
+use epaxos_tui::bench::pacing::Pace;
 use epaxos_tui::bench::sample::Sample;
 use epaxos_tui::bench::workload::Workload;
 use epaxos_tui::bench::{BenchmarkPlan, BenchmarkTarget};

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use rustix::event::PollFlags;
 
-use crate::claims::note_input;
 use crate::error::ReadError;
 use crate::kind::FileKind;
+use crate::overwrite_guard::note_input;
 use crate::{diagnosis, streams};
 use epaxos_observe::text::count::size;
 

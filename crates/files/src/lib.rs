@@ -14,18 +14,18 @@
 #![warn(unreachable_pub)]
 #![allow(missing_docs, reason = "only the program uses the public items")]
 
-pub mod alarm;
 pub mod atomic;
-mod claims;
+pub mod binary;
 pub mod config;
 pub mod diagnosis;
 mod error;
 pub mod fields;
 mod input;
 mod kind;
-pub mod large;
 pub mod output;
+mod overwrite_guard;
 pub mod streams;
+pub mod write_alarm;
 
 pub use crate::error::ReadError;
 pub use crate::input::{has_standard_input, open_dialogue};

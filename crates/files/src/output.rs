@@ -15,12 +15,12 @@ use tempfile::TempDir;
 
 use crate::atomic;
 use crate::atomic::{AtomicFile, Readers};
-use crate::claims::OutputTarget;
+use crate::overwrite_guard::OutputTarget;
 use crate::streams::Blocking;
 
 pub use crate::atomic::IfExists;
-pub use crate::claims::Claim;
 pub use crate::error::WriteError;
+pub use crate::overwrite_guard::Claim;
 
 /// Who may read the outputs of this process, if not the usual readers.
 static READERS: OnceLock<Readers> = OnceLock::new();

@@ -9,7 +9,7 @@
 #![expect(clippy::disallowed_methods, reason = "has a clock of its own")]
 
 mod clients;
-mod inbox;
+mod incoming;
 mod load;
 mod serve;
 mod single_steps;

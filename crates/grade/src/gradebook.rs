@@ -1,9 +1,9 @@
 //! The gradebook: the points of every submission in every scenario, as a table, as CSV, as JUnit XML
 //! and as JSON.
 
-mod doubts;
 pub mod sheet;
 mod spreadsheet;
+mod uncertain_marks;
 
 use std::fmt;
 use std::sync::Arc;
@@ -67,7 +67,7 @@ impl Gradebook {
 
     /// Returns why the result of a scenario is no mark.
     fn doubts(&self, submission: usize, scenario: usize) -> Vec<String> {
-        doubts::of(self.results[submission][scenario].as_ref())
+        uncertain_marks::of(self.results[submission][scenario].as_ref())
     }
 
     fn mark(&self, submission: usize, scenario: usize) -> Mark {

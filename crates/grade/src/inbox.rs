@@ -12,8 +12,8 @@ mod mail;
 mod names;
 mod opener;
 mod owners;
-mod room;
 mod sites;
+mod temporary_folder;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -26,7 +26,7 @@ pub use crate::inbox::names::{
 };
 pub use crate::inbox::opener::{Notes, Opener};
 pub use crate::inbox::owners::Naming;
-pub use crate::inbox::room::Room;
+pub use crate::inbox::temporary_folder::Room;
 
 use crate::inbox::mail::{Head, Sender};
 use crate::inbox::sites::SiteName;

@@ -5,8 +5,8 @@
 mod crash;
 mod error_output;
 mod excerpt;
-mod filling;
 mod log;
+mod shell_command;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -19,10 +19,10 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
+use crate::permissions::Rights;
 use crate::processes::error_output::ErrorOutput;
-use crate::processes::filling::fill_in;
 use crate::processes::log::Log;
-use crate::rights::Rights;
+use crate::processes::shell_command::fill_in;
 use crate::supervisor::supervised;
 use epaxos_files::config::Endpoint;
 use epaxos_files::output::temporary_folder;

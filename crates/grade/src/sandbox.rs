@@ -24,8 +24,8 @@ use anyhow::{Context, anyhow};
 use tempfile::TempDir;
 
 use crate::inbox::{is_of_other_machine, resolved};
+use crate::permissions::Rights;
 use crate::processes::{Notify, StartCommand};
-use crate::rights::Rights;
 use crate::sandbox::cache::Cache;
 use crate::sandbox::copy::copy_folder;
 use crate::starter::WriteStarter;

@@ -1,8 +1,8 @@
 //! Submissions: replicas of several authors, which `grade` runs through the same scenarios.
 
 mod lab;
+mod other_labs;
 mod program;
-mod second_labs;
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;

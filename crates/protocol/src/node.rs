@@ -30,7 +30,7 @@ mod stragglers;
 mod sweeps;
 mod watch_queue;
 mod watches;
-mod withheld;
+mod withheld_votes;
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -34,61 +34,61 @@
 //! `image`, `extent`, `invariants`, `deviations` and `first_release` serve monitors, recordings and tests.
 
 mod accept;
-mod asking;
 mod ballots;
 mod catch_up;
 mod commit;
 mod contention;
-mod copy;
-mod deviations;
-mod draft;
-mod draining;
 mod durable_store;
-mod extent;
+mod epoch_end;
+mod epoch_start;
 mod first_release;
-mod holding;
+mod hot_keys;
 mod image;
+mod incremental_snapshot;
 mod invariants;
 mod lagging;
 mod limits;
-mod load;
+mod missing_commits;
 mod options;
-mod pinned_list;
+mod paged_list;
+mod postponed_timers;
 mod pre_accept;
 mod recovery;
+mod reproposal;
 mod requests;
 mod restart;
-mod retrying;
 mod scans;
-mod silent;
+mod server_mode;
+mod silent_peers;
 mod snapshot;
 mod state;
+mod state_size;
+mod store_copy;
 mod stored_state;
 mod stragglers;
-mod succession;
 mod timers;
 mod truncation;
-mod unreachable;
-mod unstored;
+mod unreachable_peers;
+mod unstored_changes;
 mod validation;
 
 pub(crate) use self::contention::Contention;
-pub use self::copy::{CopyOrder, CopySize};
-#[doc(hidden)]
-pub use self::deviations::Deviation;
 pub use self::durable_store::DurableStore;
-pub(crate) use self::extent::Budget;
 pub use self::options::{ASK_AFTER, HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
-pub use self::pinned_list::ListOrder;
+pub use self::paged_list::ListOrder;
 pub use self::requests::{REMEMBERED_WRITES, record_growth_max};
+#[doc(hidden)]
+pub use self::server_mode::Deviation;
+pub(crate) use self::state_size::Budget;
+pub use self::store_copy::{CopyOrder, CopySize};
 pub use self::stored_state::{JournalError, StoredState};
 
 use crate::event::{Cause, Event, Reason, Reply, StatusChange};
-use crate::replica::copy::OpenOrders;
 use crate::replica::state::{
     Asks, Attempts, Conflicts, Fetches, Held, Losses, Peers, Recoveries, Snapshots, Truncation,
 };
-use crate::replica::unstored::Unstored;
+use crate::replica::store_copy::OpenOrders;
+use crate::replica::unstored_changes::Unstored;
 use crate::rules::Rules;
 use crate::state::durable::Durable;
 use crate::state::validity::ClusterRange;

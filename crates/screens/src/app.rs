@@ -6,14 +6,14 @@
 //! needs to know who changed the selection.
 
 pub(crate) mod clicks;
-pub(crate) mod guard;
 mod lines;
 pub(crate) mod performing;
 pub mod screen_event;
 pub(crate) mod typing;
+pub(crate) mod typing_guard;
 mod waking;
 
-use crate::app::guard::Guard;
+use crate::app::typing_guard::Guard;
 use crate::cells::area::{inner, window};
 use crate::command::action::Action;
 use crate::command::action::PlayerAction;
@@ -28,7 +28,7 @@ use crate::model::following::actions::sync_answer;
 use crate::model::monitor::Monitor;
 use crate::model::run_kind::Role;
 use crate::model::selection::Selection;
-use crate::panes::log::LogPane;
+use crate::panes::debug_log::LogPane;
 use crate::screens::Screens;
 use crate::screens::layout::Layout;
 use crate::widgets::draw_context::DrawContext;
@@ -353,7 +353,7 @@ impl App {
             || self.guard.typing.is_waiting()
             || self.screens.is_moving()
             || self.monitor.context.timeline.is_moving()
-            || self.monitor.context.is_film_playing()
+            || self.monitor.context.is_animation_playing()
     }
 
     /// Returns the active key contexts, the most specific first.

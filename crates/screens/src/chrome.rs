@@ -1,9 +1,9 @@
 //! Draws the whole screen: the lines at its edges, the panes, and the open window.
 
 pub(crate) mod actions;
-pub(crate) mod bottom;
 pub(crate) mod header;
 pub(crate) mod hints;
+pub(crate) mod message_row;
 pub(crate) mod narration;
 pub mod outline;
 pub(crate) mod player;
@@ -62,7 +62,7 @@ fn render_parts(frame: &mut Frame, app: &App) {
 
 /// Draws the rows below the panes, and the open window.
 fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
-    bottom::render_message(frame, layout.message, app);
+    message_row::render_message(frame, layout.message, app);
     prompt_row::render(frame, layout.prompt, app);
     // Only the player and the key bar work beside a window that has the focus.
     if app.focused_window().is_some() {

@@ -18,8 +18,8 @@ use crate::command::pane_key::PaneKey;
 use crate::input::KeyCode;
 use crate::model::context::RunKind;
 use crate::model::context::Severity;
-use crate::model::course::animation::actions::finish_film;
-use crate::model::course::animation::actions::run_film;
+use crate::model::course::animation::actions::finish_animation;
+use crate::model::course::animation::actions::run_animation;
 use crate::model::demo::actions::end_demo;
 use crate::model::demo::actions::pause_demo;
 use crate::model::derived::sync::tick_run;
@@ -135,8 +135,8 @@ fn command_of(app: &App, event: &ScreenEvent) -> Option<Action> {
 
 /// Shows the result of a lesson's step before an input acts on it. Returns whether that is all the input
 /// does: Enter must not skip a text unread.
-fn finish_film_for(app: &mut App, event: &ScreenEvent) -> bool {
-    if !app.monitor.context.is_within_film() || !event.is_input() {
+fn finish_animation_for(app: &mut App, event: &ScreenEvent) -> bool {
+    if !app.monitor.context.is_within_animation() || !event.is_input() {
         return false;
     }
     let command = command_of(app, event);
@@ -145,7 +145,7 @@ fn finish_film_for(app: &mut App, event: &ScreenEvent) -> bool {
     let watches_on = command
         .is_some_and(|own| own.is_of_player() || matches!(own, Action::Pane(PaneKey::Go(_))));
     if only_finishes || app.monitor.context.playback.is_on() && !watches_on {
-        finish_film(&mut app.monitor.context);
+        finish_animation(&mut app.monitor.context);
         app.settle();
     }
     only_finishes
@@ -167,7 +167,7 @@ fn process(app: &mut App, event: ScreenEvent) {
     }
     // The user has aimed at the screen as it was before the input.
     let offer = mouse::clicked_offer(app, &event);
-    if finish_film_for(app, &event) {
+    if finish_animation_for(app, &event) {
         return;
     }
     let has_ended_demo = event.is_input() && end_demo(&mut app.monitor.context);
@@ -192,7 +192,7 @@ fn process(app: &mut App, event: ScreenEvent) {
         }
         ScreenEvent::Frame => {
             run_branch(&mut app.monitor.context);
-            run_film(&mut app.monitor.context);
+            run_animation(&mut app.monitor.context);
             keys::release_due(app);
         }
         ScreenEvent::Resize(width, height) => {

@@ -24,8 +24,8 @@ use crate::model::derived::sync::sync_derived;
 use crate::model::questions::actions::sync_questions;
 use crate::model::selection::Selection;
 use crate::panes::clients::ClientsPane;
+use crate::panes::debug_log::LogPane;
 use crate::panes::lesson;
-use crate::panes::log::LogPane;
 use crate::panes::sites;
 use crate::panes::space_time::SpaceTimePane;
 use crate::panes::space_time::rows::SavedSelection;
@@ -140,7 +140,7 @@ impl Screens {
             spare_rows: lesson::spare_rows(cx),
             is_challenge: self.shows_challenge(cx),
             distances_width: sites::distances_width(cx),
-            is_moving: cx.is_within_film(),
+            is_moving: cx.is_within_animation(),
             has_recovery: self.shown == Screen::Lesson
                 && cx.selection.instance.is_some_and(is_recovered),
         };

@@ -19,16 +19,16 @@
 // and `wins` act on it, and read the `storage`.
 
 mod effects;
+mod history;
 mod host;
 mod keys;
 mod opening;
+mod outline;
 mod progress;
 mod run;
 mod screen;
 mod storage;
-mod visit;
 mod wins;
-mod words;
 
 use std::time::Duration;
 
@@ -36,10 +36,10 @@ use ratatui::layout::Position;
 use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
 
+use crate::history::Visit;
+use crate::outline::Words;
 use crate::progress::Progress;
 use crate::screen::Screen;
-use crate::visit::Visit;
-use crate::words::Words;
 use epaxos_core::challenge::Challenge;
 use epaxos_screens::chrome::outline::Region;
 use epaxos_screens::command::keys::Keyboard;

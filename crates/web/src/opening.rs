@@ -1,7 +1,7 @@
 //! Opens links and files. One that is not valid leaves the run as it is.
 
+use crate::history::Visit;
 use crate::run::first_conditions;
-use crate::visit::Visit;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::script::command::{Burst, ScriptCommand};

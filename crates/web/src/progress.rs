@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::visit::Visit;
+use crate::history::Visit;
 use crate::{host, storage};
 use epaxos_screens::model::context::{LessonProgress, Severity};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::cli::arguments::first::FirstReplicas;
+use crate::cli::arguments::first_replicas::FirstReplicas;
 use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::arguments::tls::TlsArguments;

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use clap::{Args, ValueHint};
 
-use crate::cli::arguments::first::FirstReplicas;
+use crate::cli::arguments::first_replicas::FirstReplicas;
 use crate::cli::arguments::host::{ReplicaArgument, parse_replica};
-use crate::cli::arguments::known::KnownValues;
+use crate::cli::arguments::known_values::KnownValues;
 use crate::cli::arguments::propose::parse_timeout;
 use crate::cli::arguments::tls::TlsArguments;
 

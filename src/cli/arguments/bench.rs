@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use clap::{Args, Command, Id, ValueEnum, ValueHint};
 
-use crate::cli::arguments::behaviour::Behaviour;
-use crate::cli::arguments::known::{KnownValues, SIZES, parse_cluster_size};
+use crate::cli::arguments::known_values::{KnownValues, SIZES, parse_cluster_size};
 use crate::cli::arguments::outputs::file_of;
+use crate::cli::arguments::replica_options::Behaviour;
 use crate::cli::arguments::tls::TlsArguments;
 
 /// The arguments of `bench`.

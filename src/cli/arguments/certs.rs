@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 
-use crate::cli::arguments::first::FirstReplicas;
+use crate::cli::arguments::first_replicas::FirstReplicas;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::security::identity::is_name;
 

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 
-use crate::cli::arguments::known::{EXPORTS, KnownValues};
+use crate::cli::arguments::known_values::{EXPORTS, KnownValues};
 use epaxos_analysis::export::{Format, UnknownFormat, check_file_name};
 use epaxos_core::timeline::branch_format::BranchFormat;
 

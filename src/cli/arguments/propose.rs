@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 
-use crate::cli::arguments::first::FirstReplicas;
+use crate::cli::arguments::first_replicas::FirstReplicas;
 use crate::cli::arguments::tls::TlsArguments;
 use epaxos_protocol::terms::command::RequestId;
 

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 
-use crate::cli::arguments::behaviour::Behaviour;
-use crate::cli::arguments::first::FirstReplicas;
+use crate::cli::arguments::first_replicas::FirstReplicas;
 use crate::cli::arguments::host::{HostArguments, ReplicaArgument, parse_replica};
-use crate::cli::arguments::known::KnownValues;
+use crate::cli::arguments::known_values::KnownValues;
+use crate::cli::arguments::replica_options::Behaviour;
 use crate::cli::arguments::size::Size;
 use crate::cli::error::UsageError;
 

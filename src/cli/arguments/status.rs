@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::cli::arguments::first::FirstReplicas;
+use crate::cli::arguments::first_replicas::FirstReplicas;
 use crate::cli::arguments::propose::parse_timeout;
 use crate::cli::arguments::tls::TlsArguments;
 

@@ -13,8 +13,8 @@ use epaxos_protocol::terms::epoch::Standing;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::formats::backup_file::{BackupHeader, BackupItem, BackupWriter};
 use epaxos_server::storage::error::{StorageCause, StorageError};
+use epaxos_server::storage::offline_backup::{Salvage, Survivor};
 use epaxos_server::storage::replica_storage::{has_data, replica_folders};
-use epaxos_server::storage::survivor::{Salvage, Survivor};
 
 /// Writes the store of the replicas in `data`, which is a data folder or the folder of one replica.
 pub(super) fn back_up(

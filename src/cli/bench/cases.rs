@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::bench::BenchmarkPlan;
-use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
+use crate::bench::pacing::Pace;
 use crate::bench::report::Figures;
 use crate::bench::settings::{Conditions, Row, Setting};
 use crate::bench::workload::Workload;

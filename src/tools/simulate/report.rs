@@ -9,7 +9,7 @@ use crate::tools::simulate::kinds::ViolationKind;
 use crate::tools::simulate::{Failure, SearchReport};
 use epaxos_core::sim::counter::Counter;
 use epaxos_core::sim::coverage::Coverage;
-use epaxos_core::sim::pairs::Forgetting;
+use epaxos_core::sim::rule_pairs::Forgetting;
 use epaxos_observe::text::count::counted;
 use epaxos_protocol::event::Rule;
 

@@ -20,8 +20,8 @@ use epaxos_screens::chrome::render;
 use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::model::context::MonitorSettings;
 use epaxos_screens::model::effect::UiEffect;
-use epaxos_screens::panes::messages::MessagesPane;
-use epaxos_screens::panes::messages::deliverables::Deliverable;
+use epaxos_screens::panes::deliverable::DeliverablePane;
+use epaxos_screens::panes::deliverable::deliverables::Deliverable;
 use epaxos_screens::screens::key_bindings;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::cluster::{ClusterHandle, ShutdownReport, spawn};
@@ -156,7 +156,7 @@ fn overview() {
         }
         monitor.press("g");
         let row =
-            monitor.app.screens().panes.of::<MessagesPane>().list.rows().iter().position(
+            monitor.app.screens().panes.of::<DeliverablePane>().list.rows().iter().position(
                 |row| matches!(row, Deliverable::Message(id) if id.to_string() == "R1-1"),
             );
         (0..row.expect("it is held")).for_each(|_| monitor.press("j"));

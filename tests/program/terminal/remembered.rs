@@ -9,7 +9,7 @@ use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::time::Time;
 use epaxos_screens::pane_key::LogKey;
-use epaxos_screens::panes::log::{LogPane, ProgramLog};
+use epaxos_screens::panes::debug_log::{LogPane, ProgramLog};
 use epaxos_screens::{Monitor, Theme};
 use epaxos_tui::tui::clusters::ClusterLink;
 use epaxos_tui::tui::state_folder::StateFolder;

@@ -8,8 +8,8 @@ use epaxos_protocol::terms::attributes::{Attributes, Dependencies};
 use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::terms::instance::{Path, Phase, Proposal};
+use epaxos_protocol::terms::instance_space::Rows;
 use epaxos_protocol::terms::quorum::{Quorums, ReplicaSet};
-use epaxos_protocol::terms::space::Rows;
 
 /// The value of an instance: the subject of the agreement.
 pub(super) type Tuple = (Payload, Attributes);

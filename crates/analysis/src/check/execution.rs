@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::check::consensus::Consensus;
 use crate::check::fact::Fact;
-use crate::check::local::Local;
 use crate::check::property::Property;
+use crate::check::replica_history::Local;
 use crate::check::violation::ViolationLog;
 use epaxos_protocol::event::CommandResult;
 use epaxos_protocol::store::keys::KeyMap;
@@ -18,8 +18,8 @@ use epaxos_protocol::terms::command::{Command, Key, Operation, Outcome, Payload,
 use epaxos_protocol::terms::epoch::Epoch;
 use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::instance::Phase;
+use epaxos_protocol::terms::instance_space::Rows;
 use epaxos_protocol::terms::quorum::ReplicaSet;
-use epaxos_protocol::terms::space::Rows;
 use epaxos_protocol::util::thresholds::Threshold;
 
 /// The executions of all replicas.

@@ -3,7 +3,7 @@
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::attempt::{BallotAttempt, PROPOSING};
 use crate::explain::evidence::{Evidence, RecordedChange};
-use crate::explain::knowledge::{proposal_or_reply, why_listed};
+use crate::explain::known_conflicts::{proposal_or_reply, why_listed};
 use crate::explain::order::route;
 use crate::explain::phrase::{named, names, no_tie, tie};
 use epaxos_observe::view::InstanceView;

@@ -1,7 +1,7 @@
 //! Explains why a replica ignored a message.
 
-use crate::explain::change_step;
 use crate::explain::evidence::Evidence;
+use crate::explain::membership_step;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_protocol::event::{Event, Reason};
@@ -14,7 +14,7 @@ pub(super) fn why_ignored(evidence: Evidence<'_>, entry: &Entry, reason: Reason)
     let StepInput::Deliver(envelope) = &entry.step.input else {
         return reason.name().to_owned();
     };
-    if let Some(why) = change_step::why_ignored(entry, envelope, reason) {
+    if let Some(why) = membership_step::why_ignored(entry, envelope, reason) {
         return why;
     }
     let (at, id) = (entry.step.replica, envelope.message.instance());

@@ -24,34 +24,34 @@ pub mod question;
 
 mod attempt;
 mod ballot;
-mod change;
-mod change_step;
 mod content;
-mod cut;
+mod deferred;
 mod dependency;
+mod epoch_end;
 mod evidence;
 mod execution;
-mod held;
 mod ignored;
 mod inferred;
-mod knowledge;
+mod known_conflicts;
+mod membership;
+mod membership_step;
 mod message;
 mod noop;
-mod open;
+mod open_request;
 mod order;
-mod outside;
+mod other_epochs;
 mod path;
 mod phrase;
 mod progress;
 mod replica;
+mod request_times;
 mod rule;
 mod sentence;
 mod seq;
 mod slow_path;
 mod split;
-mod standing;
 mod story;
-mod timed;
+mod undecided;
 mod wait;
 
 use crate::explain::answer::{Answer, AnswerBuilder};
@@ -62,10 +62,10 @@ use epaxos_observe::view::View;
 use epaxos_protocol::terms::attributes::Attributes;
 use epaxos_protocol::terms::id::{Ballot, InstanceId};
 
-pub use crate::explain::open::{Obstacle, waits_for};
+pub use crate::explain::open_request::{Obstacle, waits_for};
+pub use crate::explain::request_times::explain_with_times;
 pub use crate::explain::sentence::sentence;
 pub use crate::explain::story::{Story, StoryLine};
-pub use crate::explain::timed::explain_with_times;
 pub use crate::explain::wait::part_summary;
 
 /// Answers a question from the view. Every question gets an answer, even if it only says that no
@@ -81,7 +81,7 @@ pub fn explain(view: &View, question: &Question) -> Answer {
         return builder.build(format!("What about {replica}?"));
     }
     if let Some(id) =
-        question.instances().into_iter().find(|id| outside::explain_outside(&mut builder, *id))
+        question.instances().into_iter().find(|id| other_epochs::explain_outside(&mut builder, *id))
     {
         if question.instances().len() > 1 && view.epoch().is_some() {
             let text = "Every command of an epoch executes after those of all earlier ones.";
@@ -142,8 +142,8 @@ fn answer(builder: &mut AnswerBuilder<'_>, about: About) -> String {
         About::Noop(id) => noop::explain(builder, id),
         About::Message(id) => message::explain(builder, id),
         About::Entry(id) => sentence::explain(builder, id),
-        About::Replica(id) => held::explain(builder, id)
-            .or_else(|| change::explain(builder, id))
+        About::Replica(id) => deferred::explain(builder, id)
+            .or_else(|| membership::explain(builder, id))
             .unwrap_or_else(|| replica::explain(builder, id)),
     }
 }

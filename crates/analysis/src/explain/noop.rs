@@ -4,7 +4,7 @@ use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::RecordedChange;
 use crate::explain::phrase::{by_path, named};
 use crate::explain::rule::explain_rule;
-use crate::explain::{ballot, cut};
+use crate::explain::{ballot, epoch_end};
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::InstanceId;
@@ -14,7 +14,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String
     let evidence = builder.evidence;
     let named = named(evidence, id);
     let question = format!("Why is {id} a no-op?");
-    if cut::explain_void(builder, id) {
+    if epoch_end::explain_void(builder, id) {
         return question;
     }
     let Some((who, known)) = evidence.decision(id) else {

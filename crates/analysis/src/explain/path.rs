@@ -3,7 +3,7 @@
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::phrase::{named, names};
 use crate::explain::rule::explain_rule;
-use crate::explain::{ballot, cut, noop, progress, slow_path};
+use crate::explain::{ballot, epoch_end, noop, progress, slow_path};
 use epaxos_protocol::event::{Cause, StatusChange};
 use epaxos_protocol::terms::id::InstanceId;
 use epaxos_protocol::terms::instance::Path;
@@ -12,7 +12,7 @@ use epaxos_protocol::terms::quorum::ReplicaSet;
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {
     let named = named(builder.evidence, id);
-    if cut::explain_void(builder, id) {
+    if epoch_end::explain_void(builder, id) {
         return format!("Why does {named} take no path?");
     }
     match builder.evidence.path(id) {

@@ -3,12 +3,12 @@
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::attempt::{BallotAttempt, JOINING, PROPOSING, Reachability, Replies, VOTING};
-use crate::explain::cut;
+use crate::explain::epoch_end;
 use crate::explain::evidence::Evidence;
 use crate::explain::phrase::{absence, have, names, whereabouts};
 use crate::explain::rule::{conflicts, explain_rule};
 use crate::explain::slow_path::explain_slow_path;
-use crate::explain::standing::{Standing, Takeover, helpful_flights};
+use crate::explain::undecided::{Standing, Takeover, helpful_flights};
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::view::FLIGHTS_SEARCHED;
 use epaxos_observe::view::in_flight::Flight;
@@ -23,7 +23,7 @@ pub(super) fn explain_not_committed(
     at: ReplicaId,
     id: InstanceId,
 ) {
-    if cut::explain_void(builder, id) {
+    if epoch_end::explain_void(builder, id) {
         return;
     }
     let evidence = builder.evidence;
@@ -130,7 +130,7 @@ fn is_commit(envelope: &Envelope, to: ReplicaId) -> bool {
 
 /// Explains why no replica has decided an instance.
 pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
-    if cut::explain_void(builder, id) {
+    if epoch_end::explain_void(builder, id) {
         return;
     }
     let evidence = builder.evidence;
@@ -141,7 +141,7 @@ pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId)
         Some(attempt) => explain_leader_progress(builder, attempt),
         None => explain_recovery_progress(builder, id, standing),
     }
-    cut::explain_limits(builder, id);
+    epoch_end::explain_limits(builder, id);
     if !evidence.has(proposer) {
         builder.add(format!("{proposer} has lost its disk."), ClauseLink::Replica(proposer));
         return explain_takeover(builder, id, proposer);

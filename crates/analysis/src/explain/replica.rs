@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::Evidence;
 use crate::explain::execution;
-use crate::explain::open::waits_for;
+use crate::explain::open_request::waits_for;
 use crate::explain::phrase::{named, shorten};
 use epaxos_observe::text::count::counted;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};

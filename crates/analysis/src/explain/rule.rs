@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::{Evidence, RecordedChange};
-use crate::explain::knowledge::proposal_or_reply;
+use crate::explain::known_conflicts::proposal_or_reply;
 use crate::explain::phrase::{named, names};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::EntryId;

@@ -1,15 +1,15 @@
 //! Describes one entry of the event log in one sentence.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
-use crate::explain::change_step;
 use crate::explain::content::{
     changed_reply, conflicts, dependencies, differs, finding, recovery_report, recovery_state,
     results_of, validation,
 };
+use crate::explain::deferred;
 use crate::explain::evidence::Evidence;
-use crate::explain::held;
 use crate::explain::ignored::why_ignored;
 use crate::explain::inferred;
+use crate::explain::membership_step;
 use crate::explain::phrase::{by_path, kind_for, line, names, short};
 use crate::explain::split;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
@@ -134,7 +134,7 @@ impl<'a> Sentence<'a> {
         });
         sentence.actions.extend(responds_again);
         let before = sentence.actions.len();
-        sentence.actions.extend(change_step::input(&entry.step.input).filter(|_| !ignored));
+        sentence.actions.extend(membership_step::input(&entry.step.input).filter(|_| !ignored));
         match &entry.step.input {
             StepInput::Deliver(envelope) if !ignored => sentence.add_message(envelope),
             StepInput::Restart => {
@@ -154,7 +154,7 @@ impl<'a> Sentence<'a> {
         for event in entry.events() {
             sentence.add_event(event);
         }
-        sentence.actions.extend(change_step::requests(entry));
+        sentence.actions.extend(membership_step::requests(entry));
         sentence.add_replies();
         if sentence.actions.len() == before + 1
             && let StepInput::Deliver(envelope) = &entry.step.input
@@ -289,7 +289,7 @@ impl<'a> Sentence<'a> {
 
     fn add_event(&mut self, event: &Event) {
         match event {
-            Event::Change(event) => self.add(change_step::event(event)),
+            Event::Change(event) => self.add(membership_step::event(event)),
             Event::Proposed { instance, commands, attributes, instead_of } => {
                 let payload = short(&Payload::Commands(commands.clone()));
                 let proposal = match instead_of {
@@ -301,7 +301,7 @@ impl<'a> Sentence<'a> {
                 self.add(format!("{proposal} {}", dependencies(attributes)));
                 self.add_request(*instance, MessageKind::PreAccept, "to pre-accept it");
             }
-            Event::HeldBack { .. } => self.actions.extend(held::action(event)),
+            Event::HeldBack { .. } => self.actions.extend(deferred::action(event)),
             Event::Repeated { request } => {
                 self.add(format!(
                     "has already received request {request} and does not propose it again"

@@ -1,7 +1,7 @@
 //! Explains the `seq` of an instance.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
-use crate::explain::knowledge::{largest, proposal_or_reply};
+use crate::explain::known_conflicts::{largest, proposal_or_reply};
 use crate::explain::phrase::named;
 use epaxos_protocol::event::Cause;
 use epaxos_protocol::terms::attributes::Attributes;

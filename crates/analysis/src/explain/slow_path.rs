@@ -2,7 +2,7 @@
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::RecordedChange;
-use crate::explain::knowledge::why_differs;
+use crate::explain::known_conflicts::why_differs;
 use crate::explain::phrase::names;
 use epaxos_protocol::event::{Cause, SlowPathReason};
 use epaxos_protocol::terms::id::InstanceId;

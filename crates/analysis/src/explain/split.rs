@@ -3,8 +3,8 @@
 //! time, so the answer states what the log shows, and then the rule.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
+use crate::explain::deferred;
 use crate::explain::evidence::Evidence;
-use crate::explain::held;
 use crate::explain::phrase::{named, names, short, span, tie};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
@@ -97,7 +97,7 @@ fn contended(evidence: Evidence<'_>, parts: &[&Entry]) -> Option<(String, Clause
 
 /// Describes why a part is held back.
 fn held_back(part: &Entry) -> Option<(String, ClauseLink)> {
-    let action = part.events().find_map(held::action)?;
+    let action = part.events().find_map(deferred::action)?;
     let text = format!("At #{}, {} {action}.", part.id, part.step.replica);
     Some((text, ClauseLink::Entry(part.id)))
 }

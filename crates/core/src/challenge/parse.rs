@@ -4,7 +4,7 @@
 use crate::challenge::goal::GoalPart;
 use crate::challenge::moves::AllowedMove;
 use crate::challenge::{Challenge, text_of};
-use crate::lesson::near_miss::{resembled_setting, typed_arrows};
+use crate::lesson::typos::{resembled_setting, typed_arrows};
 use crate::lesson::{Lesson, LessonError, LessonStep};
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::timeline::goal::Goal;

@@ -13,11 +13,11 @@
 
 pub mod expectation;
 mod markup;
-pub(crate) mod near_miss;
 pub(crate) mod parse;
 pub mod play;
 mod saved_answers;
 pub mod side_pane;
+pub(crate) mod typos;
 
 use crate::lesson::expectation::Expectation;
 use crate::lesson::side_pane::SidePane;

@@ -4,8 +4,8 @@ use std::num::NonZeroU64;
 
 use crate::lesson::expectation::Expectation;
 use crate::lesson::markup::join;
-use crate::lesson::near_miss::{near_miss, typed_arrows};
 use crate::lesson::side_pane::{self, SidePane};
+use crate::lesson::typos::{near_miss, typed_arrows};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::script::typed::TypedLine;
 use epaxos_observe::events::cluster_event::ClusterConfig;

@@ -5,9 +5,9 @@
 
 use epaxos_observe::text::abridge::abridged;
 
-mod doubts;
-mod guesses;
-mod signs;
+mod corrections;
+mod likely_mistakes;
+mod tokens;
 /// A name is far shorter, but a repair may split a word such as `put(x,1)`.
 const FIRST_WORD_MAX: usize = 500;
 
@@ -17,7 +17,7 @@ mod tests;
 use crate::script::command::ScriptCommand;
 use crate::script::grammar::ParseError;
 use crate::script::operations::looks_like_option;
-use crate::script::typed::signs::{closed_words, closing_marks, is_invisible, spellings};
+use crate::script::typed::tokens::{closed_words, closing_marks, is_invisible, spellings};
 use crate::script::words::{At, command_name};
 use epaxos_observe::text::nearest::nearest;
 use epaxos_observe::text::quoting;
@@ -25,8 +25,8 @@ use epaxos_observe::text::quoting::{UNCLOSED, Word};
 use epaxos_protocol::terms::command::shown;
 use epaxos_protocol::terms::id::ReplicaId;
 
-pub use crate::script::typed::doubts::doubled_marks;
-pub use crate::script::typed::signs::is_step_number;
+pub use crate::script::typed::likely_mistakes::doubled_marks;
+pub use crate::script::typed::tokens::is_step_number;
 
 /// A command with a doubt about its line. Only lessons and challenges, which users have stored, may have one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +63,7 @@ impl TypedLine {
         let mut line = line.trim().to_owned();
         let mut parsed = Self::word_for_word(&line);
         for repair in
-            [plain_spaces, plain_quotes, without_semicolon, attached_units, guesses::repaired]
+            [plain_spaces, plain_quotes, without_semicolon, attached_units, corrections::repaired]
         {
             if parsed.is_ok() {
                 break;
@@ -86,7 +86,7 @@ impl TypedLine {
         let warning = if command_name(&words[0].text()) == "batch" {
             words[1..].iter().find_map(|part| Self::parse(&part.text()).ok()??.warning)
         } else {
-            doubts::of_line(&words, &command)
+            likely_mistakes::of_line(&words, &command)
         };
         Ok(Some(Self { command, warning: doubled_marks(&words).or(warning) }))
     }
@@ -215,7 +215,7 @@ fn cause(line: &str) -> Option<String> {
     if let Some([_, second]) = written.windows(2).find(is_second) {
         return Some(format!("a line has one command; begin a new line before '{second}'"));
     }
-    if let Some((word, meant)) = guesses::correction(line) {
+    if let Some((word, meant)) = corrections::correction(line) {
         return Some(format!("'{word}' is invalid here; did you mean {meant}?"));
     }
     if name.parse::<At>().is_ok() && words.len() > 1 {

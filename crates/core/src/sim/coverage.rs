@@ -7,7 +7,7 @@ use strum::{EnumCount, VariantArray};
 
 use crate::sim::counter::Counter;
 use crate::sim::modes::ModeCounts;
-use crate::sim::pairs::PairCounts;
+use crate::sim::rule_pairs::PairCounts;
 use epaxos_protocol::event::{Cause, ChangeEvent, Event, Rule};
 use epaxos_protocol::terms::command::Payload;
 

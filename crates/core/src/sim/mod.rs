@@ -11,13 +11,13 @@ pub mod cluster;
 pub mod counter;
 pub mod coverage;
 mod modes;
-pub mod pairs;
 pub mod plan;
 pub mod replicas;
+pub mod rule_pairs;
 pub mod schedule;
 pub mod shrink;
 pub mod simulation;
-pub mod steady;
+pub mod steady_load;
 
 /// Advice for the user of a long search, if this build is not optimized.
 pub const SLOW_BUILD: Option<&str> = if cfg!(unoptimized) {

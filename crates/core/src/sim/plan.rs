@@ -9,8 +9,8 @@
 //! events, and must behave identically.
 
 pub(super) mod choice;
+mod late_rounds;
 mod limits;
-mod rounds;
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
@@ -33,7 +33,7 @@ use epaxos_protocol::terms::message::MessageKind;
 use epaxos_protocol::terms::quorum::{CLUSTER_SIZES, ReplicaSet};
 
 pub(crate) use self::choice::DeliveryOrder;
-pub(crate) use self::rounds::{Frozen, LateRound};
+pub(crate) use self::late_rounds::{Frozen, LateRound};
 
 /// The conditions of one run. Unless stated otherwise, percentages are shares of all actions,
 /// messages or operations.
@@ -111,7 +111,7 @@ pub struct Plan {
     pub anonymous: bool,
     /// Actions that tell a replica which others are unreachable, in percent.
     pub suspicions: u8,
-    /// Whether a [steady load](crate::sim::steady) follows the run.
+    /// Whether a [steady load](crate::sim::steady_load) follows the run.
     pub steady_load: bool,
     /// Whether replicas propose sweeps: when they need one, and also at random.
     pub sweeps: bool,

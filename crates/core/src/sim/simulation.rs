@@ -21,20 +21,20 @@
 //!   answered, and all stores are equal. If a replica abstains from a recovery, the simulator proposes a command that
 //!   depends on the instance. A replica whose memory limit is filled by such instances cannot, and excuses the run.
 
-mod attendance;
-mod changes;
+mod background_work;
 mod disks;
-mod flights;
-mod freezer;
-mod lasting;
-mod lists;
+mod frozen_messages;
+mod in_flight;
+mod lasting_faults;
+mod late_rounds;
 mod machine;
+mod member_lists;
+mod membership;
 mod outputs;
 mod processes;
 mod random_actions;
-mod rounds;
+mod server_mode;
 mod settling;
-mod surroundings;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -46,14 +46,14 @@ use crate::script::command::ScriptCommand;
 use crate::sim::counter::Counter;
 use crate::sim::coverage::Coverage;
 use crate::sim::modes::DuringSweep;
-use crate::sim::pairs::{Forgetting, PairTracker};
 use crate::sim::plan::{DiskModel, Plan};
+use crate::sim::rule_pairs::{Forgetting, PairTracker};
 use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
-use crate::sim::simulation::attendance::Attendance;
-use crate::sim::simulation::flights::Flights;
-use crate::sim::simulation::freezer::Freezer;
-use crate::sim::simulation::lists::Changes;
+use crate::sim::simulation::frozen_messages::Freezer;
+use crate::sim::simulation::in_flight::Flights;
 use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
+use crate::sim::simulation::member_lists::Changes;
+use crate::sim::simulation::server_mode::Attendance;
 use epaxos_analysis::check::Checker;
 use epaxos_observe::control::cluster::{ProposedOperation, Proposer};
 use epaxos_protocol::event::Rule;

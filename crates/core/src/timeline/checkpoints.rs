@@ -16,7 +16,7 @@ pub(crate) struct Checkpoints {
     strides: BTreeMap<BranchId, u64>,
     /// The targets of recent long replays, the latest last.
     recent: VecDeque<((BranchId, u64), Arc<SimulatedCluster>)>,
-    /// The cluster that [follows](crate::timeline::follower) the run itself.
+    /// The cluster that [follows](crate::timeline::idle_replay) the run itself.
     pub(super) follower: Option<Arc<SimulatedCluster>>,
     /// Whether that cluster has met a step that it cannot replay.
     pub(super) has_diverged: bool,

@@ -1,7 +1,7 @@
 //! States and messages in a recording, as text: the version of their encoding, a colon, and the
 //! compressed value in Base64.
 
-mod allowance;
+mod size_limit;
 mod version_1;
 
 use base64::Engine;
@@ -18,7 +18,7 @@ use epaxos_protocol::store::kv::Store;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::message::Envelope;
 
-pub(super) use self::allowance::Allowance;
+pub(super) use self::size_limit::Allowance;
 
 /// Writes a value as text.
 pub(super) fn pack(value: &impl Encoded) -> String {

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use crate::inbox::archive::{first_paths_in_tar, paths_in_zip};
 use crate::inbox::item::{Content, Item};
 use crate::inbox::opener::{Notes, Opener};
-use crate::inbox::room::Room;
 use crate::inbox::sites;
+use crate::inbox::temporary_folder::Room;
 
 /// Returns whether an item is a mailbox, a collection of mails, or the download from a course site.
 pub fn is_class(item: &Item, room: Option<&Room>) -> bool {

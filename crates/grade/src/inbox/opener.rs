@@ -12,7 +12,7 @@ use crate::inbox::archive::{self, ArchiveError, Usage};
 use crate::inbox::item::{Content, Item, listed};
 use crate::inbox::mail::{self, Head, Part};
 use crate::inbox::names::{is_known_extra, is_of_other_machine, printable};
-use crate::inbox::room::{Room, Unpacked};
+use crate::inbox::temporary_folder::{Room, Unpacked};
 
 /// What the teacher should know about the files of a student.
 #[derive(Clone, Debug, Default)]

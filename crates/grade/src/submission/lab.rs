@@ -11,8 +11,8 @@ use crate::inbox::{
     Content, Item, Notes, Opener, Room, Student, Upload, is_document_name, quoted, resolved,
 };
 use crate::processes::StartCommand;
+use crate::submission::other_labs::SecondLabs;
 use crate::submission::program::{PROGRAM, named_paths, nearest_programs, start_command};
-use crate::submission::second_labs::SecondLabs;
 
 /// What the files of a student contain.
 pub(crate) struct Found {

@@ -1,7 +1,7 @@
 //! The language of filters and breakpoints: `key:x leader:R0 kind:Accept path:slow replica:R3
 //! since:#40 component>1 !word`. All terms must match. A colon and an equals sign mean the same.
 
-mod doubts;
+mod likely_mistakes;
 
 use std::fmt;
 

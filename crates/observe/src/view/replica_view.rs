@@ -8,9 +8,9 @@ use crate::events::cluster_event::{Effect, ShownState, StepInput};
 use crate::events::log::{Entry, EntryId};
 use crate::events::results::writes;
 use crate::metrics::counters::{Counters, measured};
-use crate::view::held_back::HeldBack;
+use crate::view::deferred::HeldBack;
 use crate::view::members::{ABSENT, replaced_membership};
-use crate::view::silence::SignsOfLife;
+use crate::view::silent_peers::SignsOfLife;
 use epaxos_protocol::event::{Cause, ChangeEvent, CommandResult, Event, StatusChange, Timer};
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::replica::{Replica, StoredState};
@@ -22,9 +22,9 @@ use epaxos_protocol::terms::command::{Payload, StateMachine};
 use epaxos_protocol::terms::epoch::{Epoch, Membership};
 use epaxos_protocol::terms::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::terms::instance::{Instance, Path, Phase};
+use epaxos_protocol::terms::instance_space::Rows;
 use epaxos_protocol::terms::message::MessageKind;
 use epaxos_protocol::terms::quorum::ReplicaSet;
-use epaxos_protocol::terms::space::Rows;
 use epaxos_protocol::terms::time::Time;
 
 /// One replica as the monitor sees it.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::event::Reply;
 use crate::terms::command::{Client, Command, Operation, RequestId};
 use crate::terms::id::ReplicaId;
-use crate::terms::space::Row;
+use crate::terms::instance_space::Row;
 
 /// The way back to a client. The node keeps it, and returns it with the answer.
 pub trait Requester {

@@ -6,7 +6,7 @@
 //! crash.
 
 mod numbers;
-mod remembered;
+mod outcomes;
 mod writes;
 
 use std::collections::BTreeMap;
@@ -19,12 +19,12 @@ use crate::rules::Rules;
 use crate::terms::command::{Client, Command, Operation, Outcome, RequestId};
 use crate::terms::id::ReplicaId;
 use crate::terms::instance::Path;
-use crate::terms::space::Row;
+use crate::terms::instance_space::Row;
 use crate::terms::stored_writes::StoredWrites;
 use crate::terms::time::Time;
 use crate::util::thresholds::Thresholds;
 
-use self::remembered::RequestOutcomes;
+use self::outcomes::RequestOutcomes;
 
 pub use self::writes::{REMEMBERED_WRITES, record_growth_max};
 

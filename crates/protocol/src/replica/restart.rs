@@ -1,12 +1,12 @@
 //! Crash and restart: which state survives, and how a replica rebuilds the rest.
 
-use crate::replica::copy::OpenOrders;
 use crate::replica::requests::Requests;
 use crate::replica::state::{
     Asks, Attempts, Conflicts, Fetches, Held, Losses, Peers, Recoveries, Snapshots, Stage,
     Truncation,
 };
-use crate::replica::unstored::Unstored;
+use crate::replica::store_copy::OpenOrders;
+use crate::replica::unstored_changes::Unstored;
 use crate::replica::{DurableStore, Options, Output, Replica};
 use crate::state::durable::Durable;
 use crate::store::execution::Execution;

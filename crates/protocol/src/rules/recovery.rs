@@ -20,9 +20,9 @@ use crate::terms::attributes::Attributes;
 use crate::terms::command::Payload;
 use crate::terms::id::{InstanceId, ReplicaId};
 use crate::terms::instance::{Instance, Phase, Proposal};
+use crate::terms::instance_space::Rows;
 use crate::terms::message::RecoverReply;
 use crate::terms::quorum::{Quorums, ReplicaSet};
-use crate::terms::space::Rows;
 
 /// What a recovery does after a recovery quorum has replied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

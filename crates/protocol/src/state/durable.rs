@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::terms::attributes::Dependencies;
 use crate::terms::epoch::Membership;
 use crate::terms::instance::Instance;
-use crate::terms::space::Rows;
+use crate::terms::instance_space::Rows;
 
 /// The state that must survive a crash. A replica that loses any of it may contradict its own
 /// votes, and must not rejoin the cluster under the same ID.

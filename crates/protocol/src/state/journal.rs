@@ -32,9 +32,9 @@ use crate::terms::command::{Key, Value};
 use crate::terms::epoch::Membership;
 use crate::terms::id::InstanceId;
 use crate::terms::instance::Instance;
+use crate::terms::instance_space::Rows;
 use crate::terms::message::Message;
 use crate::terms::quorum::CLUSTER_SIZES;
-use crate::terms::space::Rows;
 use crate::terms::stored_writes::StoredWrites;
 use crate::util::thresholds::Threshold;
 

@@ -85,11 +85,11 @@
 //! prevent that ([`hold_after`](crate::replica::Options::hold_after)). This module does not execute
 //! an instance early if its commands commute with those it waits for.
 
+mod auxiliary_vertices;
 mod components;
 mod edges;
 mod graph;
 mod index;
-mod links;
 mod order;
 mod row;
 #[cfg(test)]

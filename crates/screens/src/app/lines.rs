@@ -8,7 +8,7 @@ use crate::command::action::CourseAction;
 use crate::command::action::PastAction;
 use crate::command::line::Line;
 use crate::model::confirmation::rule::Source;
-use crate::model::course::animation::actions::finish_film;
+use crate::model::course::animation::actions::finish_animation;
 use crate::widgets::overlay::Overlay;
 use epaxos_core::script::command::{Inspection, ScriptCommand};
 use epaxos_core::script::typed::is_step_number;
@@ -101,8 +101,8 @@ impl App {
         if !line.action.acts_on_window() {
             self.overlay = None;
         }
-        if self.monitor.context.is_film_playing() && !line.action.is_of_player() {
-            finish_film(&mut self.monitor.context);
+        if self.monitor.context.is_animation_playing() && !line.action.is_of_player() {
+            finish_animation(&mut self.monitor.context);
         }
         self.monitor.check_line(&line, self.allows(&line.action))?;
         self.monitor.context.feedback.clear_message();

@@ -23,9 +23,9 @@ pub(crate) mod vectors;
 pub(crate) mod window;
 
 mod edges;
-mod fan;
 mod label;
 mod layout;
+mod neighbours;
 pub(crate) mod relation;
 mod route;
 pub(crate) mod shapes;

@@ -2,12 +2,12 @@
 
 use crate::app::{App, Mode};
 use crate::command::offer::Offer;
-use crate::widgets::draw::things;
+use crate::widgets::draw::selection_offers;
 
 /// Returns what the empty prompt suggests to try next.
 pub(super) fn next_steps(app: &App) -> Vec<Offer> {
     if app.is_at_empty_prompt() && of_selection(app).is_none() {
-        things::next_steps(&app.draw_context())
+        selection_offers::next_steps(&app.draw_context())
     } else {
         Vec::new()
     }
@@ -20,8 +20,8 @@ pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
     if !is_shown || app.overlay.is_some() || cx.is_read_only() {
         return None;
     }
-    let thing = app.screens.panes.get(app.screens.focused(cx)).selected_thing(cx)?;
-    let (name, mut offers) = things::offers(thing, cx);
+    let part = app.screens.panes.get(app.screens.focused(cx)).selected_part(cx)?;
+    let (name, mut offers) = selection_offers::offers(part, cx);
     // At the prompt, the way to a key of the panes is longer than a click.
     offers.iter_mut().filter(|offer| offer.keys.len() > 1).for_each(|offer| offer.keys.clear());
     Some((name, offers))

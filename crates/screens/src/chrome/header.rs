@@ -18,7 +18,7 @@ use crate::model::context::Context;
 use crate::model::context::RunKind;
 use crate::model::course::animation::Quiz;
 use crate::model::showing::Showing;
-use crate::widgets::draw::situation::spaced;
+use crate::widgets::draw::fault_advice::spaced;
 use crate::widgets::draw::{clock, members, offers, welcome};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;

@@ -10,7 +10,7 @@ use crate::cells::area::{inner, split, take_bottom};
 use crate::cells::text;
 use crate::command::ids::Screen;
 use crate::model::context::Context;
-use crate::widgets::draw::{draw_lines, offers, situation, story};
+use crate::widgets::draw::{draw_lines, fault_advice, offers, story};
 use crate::widgets::frame::Frame;
 use crate::widgets::prose;
 use crate::widgets::prose::{BlockKind, Piece};
@@ -39,7 +39,7 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
             own,
             fitted(notice, own).map(|it| it.style(cx.theme().notable())).collect(),
         );
-        offers::mark(frame, own, situation::offer(cx), cx);
+        offers::mark(frame, own, fault_advice::offer(cx), cx);
     }
     if let Some(sentence) = story::other_countdown(cx).filter(|_| !rows.is_empty()) {
         let line = Line::styled(text::cut(&sentence, rows.width.into()), cx.theme().strong());
@@ -74,11 +74,11 @@ pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
     // Without a message, its line may have the same notice.
     let has_message = cx.feedback.message.is_some();
     let is_remark = |notice: &String| {
-        [cx.preview(false), situation::sentence(cx)].contains(&Some(notice.clone()))
+        [cx.preview(false), fault_advice::sentence(cx)].contains(&Some(notice.clone()))
     };
     if let Some(notice) = notice(cx).filter(|notice| has_message || !is_remark(notice)) {
         blocks.push(
-            prose::Block::paragraph(notice, theme.notable()).with_offers(situation::offer(cx)),
+            prose::Block::paragraph(notice, theme.notable()).with_offers(fault_advice::offer(cx)),
         );
     }
     blocks
@@ -96,7 +96,7 @@ fn notice(cx: &Context) -> Option<String> {
         ChangePhase::Draining => "The members change: they execute everything inside the cut.",
         ChangePhase::Starting => "The members change: the new ones start the next epoch.",
     });
-    preview.or_else(|| situation::sentence(cx)).or(change.map(str::to_owned))
+    preview.or_else(|| fault_advice::sentence(cx)).or(change.map(str::to_owned))
 }
 
 /// Draws the command and its instance, and the sentences beside them.

@@ -6,7 +6,7 @@
 
 use crate::app::{App, Mode};
 use crate::chrome::player::Control;
-use crate::chrome::{actions, bottom, header, hints, narration, prompt_row};
+use crate::chrome::{actions, header, hints, message_row, narration, prompt_row};
 use crate::command::action::Action;
 use crate::command::action::ScreenAction;
 use crate::command::ids::Screen;
@@ -14,7 +14,7 @@ use crate::command::offer::Offer;
 use crate::command::pane_key::EditKey;
 use crate::model::showing::Showing;
 use crate::panes::lesson;
-use crate::widgets::draw::{things, welcome};
+use crate::widgets::draw::{selection_offers, welcome};
 use crate::widgets::overlay::{NO_MATCH, Overlay};
 use crate::widgets::prose::{Block, BlockKind, ControlState, Piece};
 
@@ -96,7 +96,10 @@ impl Outline {
             (Region::Lesson, lesson),
             (Region::Window, window),
             (Region::Narration, narration_of(app)),
-            (Region::Message, message(app).into_iter().chain(bottom::earlier_block(app)).collect()),
+            (
+                Region::Message,
+                message(app).into_iter().chain(message_row::earlier_block(app)).collect(),
+            ),
             (Region::Selection, Vec::from_iter(selection(app))),
         ];
         let made: Vec<_> =
@@ -145,7 +148,7 @@ fn narration_of(app: &App) -> Vec<Block> {
 
 /// The focus stays in the search of the palette, so the message tells a screen reader what Enter would do.
 fn message(app: &App) -> Option<Block> {
-    let Some(Overlay::Palette(palette)) = &app.overlay else { return bottom::block(app) };
+    let Some(Overlay::Palette(palette)) = &app.overlay else { return message_row::block(app) };
     let selected = palette.entry(palette.place.selected);
     let words =
         selected.map_or(NO_MATCH.to_owned(), |entry| format!("{}: {}", entry.command, entry.about));
@@ -189,7 +192,7 @@ fn key_bar(app: &App, made: &[&Offer], has_panes: bool) -> Option<Block> {
         Some(command) => made.iter().all(|other| other.command() != Some(command)),
         None => made.iter().all(|other| other.action != hint.action),
     };
-    let mut hints = [things::next_steps(cx), hints::all(app)].concat();
+    let mut hints = [selection_offers::next_steps(cx), hints::all(app)].concat();
     hints.retain(is_needed);
     hints.sort_by_key(|hint| hints::rank(hint, app));
     // The offers of a selection share the row.

@@ -15,7 +15,7 @@ use crate::command::ids::Screen;
 use crate::command::offer::Offer;
 use crate::model::failed_test::shows_only_messages;
 use crate::screens::layout::has_key_bar;
-use crate::widgets::draw::{guide, offers};
+use crate::widgets::draw::{offers, prompt_hints};
 use crate::widgets::frame::Frame;
 use crate::widgets::prompt::Prompt;
 
@@ -150,7 +150,7 @@ fn hint(app: &App) -> (&'static str, String) {
     if app.screens.shown == Screen::Metrics && has_other_clients && has_requests {
         return ("for the slowest requests, type", "clients".to_owned());
     }
-    guide::hint(cx)
+    prompt_hints::hint(cx)
 }
 
 fn render_line(frame: &mut Frame, area: Rect, app: &App, label: &str, prompt: &Prompt) {

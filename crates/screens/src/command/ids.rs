@@ -65,7 +65,7 @@ macro_rules! with_panes {
         $define! {
             Replicas replicas::ReplicasPane ["replicas", "replicas and instances"] "Show the state of each replica";
             Instances instances::InstancesPane ["instances"] "Show the grid of all instances";
-            Messages messages::MessagesPane ["deliverable"] "Show the held messages and the timers";
+            Messages deliverable::DeliverablePane ["deliverable"] "Show the held messages and the timers";
             Trace trace::TracePane ["trace"] "Show every message and event";
             Detail detail::DetailPane ["instance"] "Show the selected instance";
             SpaceTime space_time::SpaceTimePane;
@@ -80,7 +80,7 @@ macro_rules! with_panes {
             TimeScale time_scale::TimeScalePane ["to scale"] "Show the selected instance on a time axis";
             Store store::StorePane;
             Clients clients::ClientsPane ["clients"] "List the slowest or the newest requests, with their causes";
-            Debug log::LogPane;
+            Debug debug_log::LogPane;
             Faults faults::FaultsPane;
             Checks checks::ChecksPane;
             Lesson lesson::LessonPane;

@@ -89,7 +89,7 @@ impl Offer {
 /// A part of the cluster that offers actions of its own while it is selected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Thing {
+pub enum ClusterPart {
     /// A replica.
     Replica(ReplicaId),
     /// A held message, or the next timer of a replica.

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::app::guard::BeforeLetter;
 use crate::app::performing::keep_keys;
 use crate::app::typing::word::{Names, Word};
 use crate::app::typing::{Risk, Stroke, StrokeVerdict, Typing};
+use crate::app::typing_guard::BeforeLetter;
 use crate::app::{App, Mode};
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
@@ -20,7 +20,7 @@ use crate::key_route::KeyHolder;
 use crate::model::confirmation::rule::{Harm, Source, ask_to_repeat, confirm_input};
 use crate::model::context::Navigation;
 use crate::model::context::{Context, MonitorSettings, Severity};
-use crate::model::course::animation::actions::finish_film;
+use crate::model::course::animation::actions::finish_animation;
 use crate::model::course::lesson::ActiveLesson;
 use crate::model::jobs::actions::can_cancel;
 use crate::model::player::actions::waits_for_release;
@@ -159,7 +159,7 @@ fn before_letter(app: &App) -> Box<BeforeLetter> {
         window: app.overlay.clone(),
         progress: app.monitor.context.settings.lessons.clone(),
         draft: app.prompt.text().to_owned(),
-        was_film_playing: app.monitor.context.is_film_playing(),
+        was_animation_playing: app.monitor.context.is_animation_playing(),
     })
 }
 
@@ -169,8 +169,8 @@ fn continue_at_prompt(app: &mut App, text: &str) {
         return_to(&mut app.monitor.context, before.viewpoint);
         app.monitor.context.feedback.navigation.retain(|to| *to != Navigation::TextStart);
         app.screens.restore(before.screens);
-        if before.was_film_playing {
-            finish_film(&mut app.monitor.context);
+        if before.was_animation_playing {
+            finish_animation(&mut app.monitor.context);
         }
         app.monitor.context.settings.lessons = before.progress;
         app.overlay = before.window;

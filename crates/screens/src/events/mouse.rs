@@ -12,7 +12,7 @@ use crate::command::action::Action;
 use crate::command::action::PastAction;
 use crate::command::action::PlayerAction;
 use crate::command::ids::PaneId;
-use crate::command::offer::{Offer, Thing};
+use crate::command::offer::{ClusterPart, Offer};
 use crate::command::pane_key::EditKey;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
@@ -160,8 +160,8 @@ fn click(app: &mut App, at: Position) {
         // A whole column of the logs stands for its replica.
         let is_on_log = pane == PaneId::Logs && layout.place(pane, pane).rows(0).contains(at);
         if (item.is_some() || is_on_log)
-            && let Some(Thing::Replica(id)) =
-                app.screens.panes.get(pane).selected_thing(&app.monitor.context)
+            && let Some(ClusterPart::Replica(id)) =
+                app.screens.panes.get(pane).selected_part(&app.monitor.context)
             && app.monitor.context.view().replica(id).serves(id)
         {
             app.monitor.context.selection.target = id;

@@ -146,7 +146,7 @@ fn has_effect(cx: &Context, action: &Action) -> bool {
         Action::Player(PlayerAction::Step) => cx.player().can_step(),
         Action::Player(
             PlayerAction::PauseOrRun | PlayerAction::PlayOrStop | PlayerAction::Play,
-        ) => cx.ahead() != Ahead::Nothing || cx.film().is_some(),
+        ) => cx.ahead() != Ahead::Nothing || cx.animation().is_some(),
         Action::Player(PlayerAction::Faster) => cx.player().can_change_speed(RateChange::Faster),
         Action::Player(PlayerAction::Slower) => cx.player().can_change_speed(RateChange::Slower),
         Action::Past(PastAction::Start) if cx.showing().is_of_challenge() => true,
@@ -161,7 +161,7 @@ fn has_effect(cx: &Context, action: &Action) -> bool {
             _ => true,
         },
         Action::Course(CourseAction::Previous) => {
-            cx.lesson().is_some_and(|active| active.page > 0 || cx.is_within_film())
+            cx.lesson().is_some_and(|active| active.page > 0 || cx.is_within_animation())
         }
         Action::Course(CourseAction::List) => cx.course.listed().is_none(),
         Action::Screen(ScreenAction::DraftWhatIf) => !cx.view().log.is_empty(),

@@ -8,7 +8,7 @@ pub(crate) mod list;
 pub(super) mod progress;
 
 use crate::model::context::MonitorSettings;
-use crate::model::course::animation::{Quiz, StepFilm};
+use crate::model::course::animation::{Quiz, StepAnimation};
 use crate::model::course::challenge::ActiveChallenge;
 use crate::model::course::lesson::ActiveLesson;
 use crate::model::course::list::Lessons;
@@ -23,7 +23,7 @@ pub(crate) struct Course {
     /// The challenge that the displayed run belongs to.
     challenge: Option<Box<ActiveChallenge>>,
     /// The present step of the lesson that the displayed run belongs to.
-    step: Option<Box<StepFilm>>,
+    step: Option<Box<StepAnimation>>,
 }
 
 impl Course {
@@ -64,12 +64,12 @@ impl Course {
         Some((active.name.clone(), attempt))
     }
 
-    /// Returns the film of the lesson's present step, wherever the screen is.
-    pub(crate) fn step(&self) -> Option<&StepFilm> {
+    /// Returns the animation of the lesson's present step, wherever the screen is.
+    pub(crate) fn step(&self) -> Option<&StepAnimation> {
         self.step.as_deref()
     }
 
-    fn step_mut(&mut self) -> Option<&mut StepFilm> {
+    fn step_mut(&mut self) -> Option<&mut StepAnimation> {
         self.step.as_deref_mut()
     }
 

@@ -4,10 +4,10 @@
 mod attempts;
 mod border;
 mod card;
-mod discs;
 mod labels;
 mod links;
 mod map;
+mod message_shapes;
 mod places;
 mod traffic;
 
@@ -24,7 +24,7 @@ use crate::command::action::Action;
 use crate::command::action::ScreenAction;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
-use crate::command::offer::{Offer, Thing};
+use crate::command::offer::{ClusterPart, Offer};
 use crate::command::pane_key::PaneKey;
 use crate::model::connectivity;
 use crate::model::context::{Context, Ticked};
@@ -96,7 +96,8 @@ impl Pane for ClusterPane {
         self.selected = self.selected.min(cx.replicas() - 1);
         self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
         self.picked.take_if(|id| cx.view().in_flight.get(*id).is_none());
-        let moves = !place.area.is_empty() && !cx.settings.reduces_motion && cx.film().is_none();
+        let moves =
+            !place.area.is_empty() && !cx.settings.reduces_motion && cx.animation().is_none();
         self.traffic.sync(cx.picture_clock().filter(|_| moves), cx);
         let map = Map::of(&self.places, place.rows(0), cx);
         self.border.sync(connectivity::sides(cx.view()), &map);
@@ -142,7 +143,7 @@ impl Pane for ClusterPane {
         let map = Map::of(&self.places, place.rows(0), cx);
         let markers = self.markers(&map, cx);
         let clicked = if cx.front_end().is_in_browser() {
-            discs::at(at, &map, &discs::of(&map, &markers, cx))
+            message_shapes::at(at, &map, &message_shapes::of(&map, &markers, cx))
         } else {
             let labels = labels::of(&map, &markers, &self.border, cx);
             labels.iter().rfind(|label| label.cells.contains(at)).map(|label| label.marker.id)
@@ -168,8 +169,13 @@ impl Pane for ClusterPane {
         }
     }
 
-    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
-        Some(self.link.map_or(Thing::Replica(ReplicaId::from_index(self.selected)), Thing::Link))
+    fn selected_part(&self, _cx: &Context) -> Option<ClusterPart> {
+        Some(
+            self.link.map_or(
+                ClusterPart::Replica(ReplicaId::from_index(self.selected)),
+                ClusterPart::Link,
+            ),
+        )
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
@@ -186,7 +192,7 @@ impl Pane for ClusterPane {
         links::render(frame, &map, &markers, self.link.filter(|_| place.framed), cx);
         self.border.render(frame, theme.bad());
         if frame.wants_shapes() {
-            for disc in discs::of(&map, &markers, cx) {
+            for disc in message_shapes::of(&map, &markers, cx) {
                 disc.draw(frame, &map, cx);
             }
         } else {
@@ -212,8 +218,8 @@ impl ClusterPane {
         // The messages of the subject get their room first, and then those of its rival.
         if let Some(story) = cx.running_story() {
             markers.sort_by_key(|marker| (marker.instance != story.id, marker.is_background(cx)));
-        } else if let Some(film) = cx.film() {
-            markers.sort_by_key(|marker| !film.moves(marker.id));
+        } else if let Some(animation) = cx.animation() {
+            markers.sort_by_key(|marker| !animation.moves(marker.id));
         }
         markers
     }

@@ -12,8 +12,8 @@
 //! ```
 
 mod keys;
+mod labels;
 mod matrix;
-mod words;
 
 use crate::command::keys::table::TableRow;
 use crate::panes::faults::keys::KEYS;
@@ -30,7 +30,7 @@ use ratatui::text::{Line, Span};
 use crate::cells::area::{take_bottom, take_top};
 use crate::cells::text;
 use crate::cells::text::{cell, left};
-use crate::command::offer::{Offer, Thing};
+use crate::command::offer::{ClusterPart, Offer};
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation, Severity};
@@ -204,18 +204,18 @@ impl Pane for FaultsPane {
         FocusedItem { replica: Some(self.link_cell.from), ..FocusedItem::default() }
     }
 
-    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
-        self.selected_link().is_none().then_some(Thing::Replica(self.link_cell.from))
+    fn selected_part(&self, _cx: &Context) -> Option<ClusterPart> {
+        self.selected_link().is_none().then_some(ClusterPart::Replica(self.link_cell.from))
     }
 
     fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
-        Some(words::selected(self.link_cell, cx))
+        Some(labels::selected(self.link_cell, cx))
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
         let title = "Faults: links from row to column";
-        let mut rest = framed(frame, place, theme, title, &words::in_short(cx));
+        let mut rest = framed(frame, place, theme, title, &labels::in_short(cx));
         let matrix = LinkMatrix::of(self.link_cell, cx.replicas(), rest).lines(cx);
         let height = u16::try_from(matrix.len()).unwrap_or(u16::MAX);
         draw_lines(frame, take_top(&mut rest, height), matrix);
@@ -284,9 +284,9 @@ fn describe(selected: LinkId, cx: &Context, width: usize, loose: bool) -> Vec<Li
         lines.extend(wrapped.iter().map(|line| Line::styled(format!("{indent}{line}"), style)));
     };
     gap(&mut lines);
-    push(&mut lines, &words::selected(selected, cx), 0, theme.strong());
+    push(&mut lines, &labels::selected(selected, cx), 0, theme.strong());
     gap(&mut lines);
-    let rules = words::in_force(cx);
+    let rules = labels::in_force(cx);
     if rules.is_empty() {
         push(&mut lines, "All links and replicas work.", 0, theme.dim());
     } else if loose {

@@ -15,7 +15,7 @@ use crate::cells::text;
 use crate::command::action::Action;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, RIGHT, TableRow, bind};
-use crate::command::offer::Thing;
+use crate::command::offer::ClusterPart;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation};
@@ -112,8 +112,8 @@ impl Pane for LogsPane {
         FocusedItem { replica: Some(self.replica(cx)), ..FocusedItem::default() }
     }
 
-    fn selected_thing(&self, cx: &Context) -> Option<Thing> {
-        Some(Thing::Replica(self.replica(cx)))
+    fn selected_part(&self, cx: &Context) -> Option<ClusterPart> {
+        Some(ClusterPart::Replica(self.replica(cx)))
     }
 
     fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {

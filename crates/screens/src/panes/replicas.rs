@@ -10,7 +10,7 @@ use crate::command::action::Action;
 use crate::command::action::ScreenAction;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, TableRow, bind};
-use crate::command::offer::Thing;
+use crate::command::offer::ClusterPart;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::model::selection::FocusedItem;
@@ -100,8 +100,8 @@ impl Pane for ReplicasPane {
         FocusedItem { replica: Some(self.selected()), ..FocusedItem::default() }
     }
 
-    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
-        Some(Thing::Replica(self.selected()))
+    fn selected_part(&self, _cx: &Context) -> Option<ClusterPart> {
+        Some(ClusterPart::Replica(self.selected()))
     }
 
     fn changes_with(&mut self, ticked: Ticked, _cx: &Context) -> bool {

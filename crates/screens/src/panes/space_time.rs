@@ -15,10 +15,10 @@ pub(crate) mod rows;
 mod arrow;
 mod diagram;
 mod event_row;
+mod labels;
 mod lanes;
 mod lifelines;
 mod overview;
-mod words;
 
 use ratatui::layout::Position;
 
@@ -27,7 +27,7 @@ use crate::command::action::Action;
 use crate::command::keys::KeyContext;
 use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind};
-use crate::command::offer::Thing;
+use crate::command::offer::ClusterPart;
 use crate::command::pane_key::Movement;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation};
@@ -369,9 +369,9 @@ impl Pane for SpaceTimePane {
         cx.selection.event_item(cx.view())
     }
 
-    fn selected_thing(&self, cx: &Context) -> Option<Thing> {
+    fn selected_part(&self, cx: &Context) -> Option<ClusterPart> {
         let held = cx.selection.flight(cx.view()).filter(|flight| flight.held.is_some())?;
-        Some(Thing::Input(PendingInput::Deliver(held.envelope.id)))
+        Some(ClusterPart::Input(PendingInput::Deliver(held.envelope.id)))
     }
 
     fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {

@@ -11,7 +11,7 @@ use crate::cells::area::{SizeClass, inner, take_top};
 use crate::command::action::Action;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::TableRow;
-use crate::command::offer::Thing;
+use crate::command::offer::ClusterPart;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::model::selection::FocusedItem;
@@ -84,7 +84,7 @@ pub trait Pane: Any + DynClone + Send + Sync {
     }
 
     /// Returns the replica, message or link that the pane selects, if that should offer its actions.
-    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
+    fn selected_part(&self, _cx: &Context) -> Option<ClusterPart> {
         None
     }
 

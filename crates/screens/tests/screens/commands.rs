@@ -11,7 +11,7 @@ use epaxos_screens::command::ids::Screen;
 use epaxos_screens::command::keys::KeyContext;
 use epaxos_screens::exporting::{Export, ExportFormat, ExportedFile};
 use epaxos_screens::model::effect::UiEffect;
-use epaxos_screens::panes::messages::MessagesPane;
+use epaxos_screens::panes::deliverable::DeliverablePane;
 use epaxos_screens::panes::trace::TracePane;
 use epaxos_screens::picture;
 use epaxos_screens::saving::Save;
@@ -288,9 +288,9 @@ fn the_copy_key_copies_the_selection() {
 
     let mut user = User::held(LARGE);
     let message = copied(&mut user, "y");
-    let first = user.panes().of::<MessagesPane>().list.rows()[0];
+    let first = user.panes().of::<DeliverablePane>().list.rows()[0];
     assert!(
-        !message.is_empty() && user.panes().of::<MessagesPane>().list.selected() == Some(first)
+        !message.is_empty() && user.panes().of::<DeliverablePane>().list.selected() == Some(first)
     );
     assert!(message.contains('→'), "{message}");
     assert!(copied(&mut user, "2 y").starts_with('#'));

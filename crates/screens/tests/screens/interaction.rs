@@ -10,8 +10,8 @@ use epaxos_screens::command::ids::PaneId;
 use epaxos_screens::command::ids::Screen;
 use epaxos_screens::model::effect::UiEffect;
 use epaxos_screens::pane_key::PaneKey;
-use epaxos_screens::panes::messages::MessagesPane;
-use epaxos_screens::panes::messages::deliverables::Deliverable;
+use epaxos_screens::panes::deliverable::DeliverablePane;
+use epaxos_screens::panes::deliverable::deliverables::Deliverable;
 use epaxos_screens::panes::trace::TracePane;
 use epaxos_screens::widgets::overlay::Overlay;
 use proptest::prelude::*;
@@ -25,7 +25,7 @@ use crate::{LARGE, SMALL};
 
 /// Returns the name of the selected message.
 fn selected(user: &User) -> String {
-    match user.panes().of::<MessagesPane>().list.selected() {
+    match user.panes().of::<DeliverablePane>().list.selected() {
         Some(Deliverable::Message(id)) => id.to_string(),
         other => panic!("no message is selected but {other:?}"),
     }
@@ -80,7 +80,7 @@ fn a_timer_selected_by_default_yields_to_messages() {
     let mut user = User::with(cluster, LARGE);
     user.press("d");
     assert_eq!(
-        user.panes().of::<MessagesPane>().list.selected(),
+        user.panes().of::<DeliverablePane>().list.selected(),
         Some(Deliverable::Timer(ReplicaId(0)))
     );
     user.press("i");
@@ -88,13 +88,13 @@ fn a_timer_selected_by_default_yields_to_messages() {
     user.press("Enter Esc");
     assert_eq!(selected(&user), "R1-0");
     user.press("G");
-    let timer = user.panes().of::<MessagesPane>().list.selected();
+    let timer = user.panes().of::<DeliverablePane>().list.selected();
     assert_eq!(timer, Some(Deliverable::Timer(ReplicaId(1))));
     user.press("i");
     user.type_in("put z 3 @R2");
     user.press("Enter Esc");
     assert_eq!(
-        user.panes().of::<MessagesPane>().list.selected(),
+        user.panes().of::<DeliverablePane>().list.selected(),
         timer,
         "the user has selected this timer"
     );
@@ -105,7 +105,7 @@ fn enter_fires_a_timer_of_a_paused_cluster() {
     let mut user = User::held(LARGE);
     user.press("G");
     assert_eq!(
-        user.panes().of::<MessagesPane>().list.selected(),
+        user.panes().of::<DeliverablePane>().list.selected(),
         Some(Deliverable::Timer(ReplicaId(4)))
     );
     let steps = user.cluster.view().log.len();

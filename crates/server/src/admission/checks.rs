@@ -50,7 +50,7 @@
 
 use crate::admission::peers::{Introduction, Peers};
 use crate::net::peers::handshake::Rejection;
-use crate::net::peers::handshake::place::resembles;
+use crate::net::peers::handshake::membership::resembles;
 
 impl Peers {
     /// Checks whether a peer has all features, and belongs to the cluster, with its latest data.

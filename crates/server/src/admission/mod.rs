@@ -52,7 +52,7 @@ use tracing::warn;
 use crate::admission::peers::{Effect, Peers};
 use crate::net::peers::handshake::history::{Footprint, Roster, Starts};
 use crate::net::peers::handshake::{Admitted, AnswerError, Handshake, Hello, LogIncarnation};
-use crate::net::service::trouble::Trouble;
+use crate::net::service::not_ready::Trouble;
 use epaxos_protocol::terms::epoch;
 use epaxos_protocol::terms::epoch::Membership;
 use epaxos_protocol::terms::id::ReplicaId;

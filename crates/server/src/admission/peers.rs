@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use crate::admission::roll_call::RollCall;
 use crate::net::peers::handshake::history::{Footprint, PeerHistory, Roster, Starts};
-use crate::net::peers::handshake::place::Place;
+use crate::net::peers::handshake::membership::Place;
 use crate::net::peers::handshake::{Hello, LogIncarnation, Rejection};
-use crate::net::service::trouble::{Trouble, TroubleKind};
+use crate::net::service::not_ready::{Trouble, TroubleKind};
 use epaxos_protocol::terms::epoch;
 use epaxos_protocol::terms::epoch::Membership;
 use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};

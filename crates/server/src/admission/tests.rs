@@ -8,7 +8,7 @@ use tonic::Code;
 use super::peers::{Peer, PeerRejection, membership_status};
 use super::*;
 use crate::net::peers::handshake::{SUPPORTS, insert};
-use crate::net::service::trouble::TroubleKind;
+use crate::net::service::not_ready::TroubleKind;
 use epaxos_protocol::terms::id::REPLICAS_MAX;
 
 /// Returns the handshakes of one of five replicas, and the reported sentences.

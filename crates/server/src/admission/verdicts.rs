@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::admission::peers::{Effect, Introduction, PeerRejection, Peers, Stream};
 use crate::net::peers::handshake::history::{Footprint, Roster, Starts};
 use crate::net::peers::handshake::{COPY, MOVED, OUTDATED, REMOVED, RESTARTED, Rejection, SECOND};
-use crate::net::service::trouble::TroubleKind;
+use crate::net::service::not_ready::TroubleKind;
 use epaxos_protocol::terms::epoch::{Incarnation, Standing};
 use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::time::Time;

@@ -7,8 +7,8 @@ use futures::FutureExt;
 use futures::future::RemoteHandle;
 use tokio::time::{Instant, sleep};
 
+use crate::client::discovery::{LOOKUP_TIMEOUT, Survey};
 use crate::client::failover::{PATIENCE, is_complete, propose_at_any};
-use crate::client::survey::{LOOKUP_TIMEOUT, Survey};
 use crate::client::{ClientError, NamedClient};
 use crate::net::client::Answered;
 use crate::security::credentials::Credentials;

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 pub use self::plan::Goal;
 use self::plan::{Target, newcomer_at, not_joining};
 pub use self::words::{silence, state};
-use crate::client::survey::Survey;
+use crate::client::discovery::Survey;
 use crate::net::client::CallError;
 use crate::net::client::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
 use crate::net::peers::handshake::history::Roster;

@@ -2,10 +2,10 @@
 //! they can repeat them safely.
 
 mod cluster;
+mod discovery;
 mod failover;
 pub mod members;
 pub mod status;
-mod survey;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -15,8 +15,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 pub use self::cluster::ClusterClient;
+pub use self::discovery::{Survey, find_members};
 pub use self::failover::propose_at_any;
-pub use self::survey::{Survey, find_members};
 use crate::net::client::{Answered, CallError, Connection};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::terms::command::{Command, Operation, Outcome, RequestId};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use crate::client::survey::Survey;
+use crate::client::discovery::Survey;
 use crate::net::client::{CallError, in_time};
 use crate::net::service::diagnostics::{Diagnosis, diagnose};
 use crate::net::service::health::Health;

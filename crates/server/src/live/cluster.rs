@@ -30,7 +30,7 @@ use crate::live::cluster::members::RoomCheck;
 use crate::live::cluster::quiescence::Quiescence;
 use crate::live::cluster::replicas::LiveReplicas;
 use crate::live::cluster::subscribers::LiveSubscribers;
-use crate::live::starved;
+use crate::live::file_limit;
 use crate::net::client::Connection;
 use crate::net::service::batching::Batching;
 use crate::replica::clock::Clock;
@@ -238,7 +238,7 @@ impl LiveCluster {
 
     fn activity_error(&self, limit: Duration) -> ControlError {
         let activity = self.quiescence.describe(&self.view.in_flight);
-        starved::explain(ControlError::StillActive { limit, activity })
+        file_limit::explain(ControlError::StillActive { limit, activity })
     }
 
     /// Returns the conditions that the gates apply. In lockstep they are always paused.
@@ -310,7 +310,7 @@ impl LiveCluster {
         }
         if !are_processed {
             let (replica, limit) = (at, RESPONSE_TIMEOUT);
-            return Err(starved::explain(ControlError::ProposalTimeout { replica, limit }));
+            return Err(file_limit::explain(ControlError::ProposalTimeout { replica, limit }));
         }
         self.wait_for_gates()
     }

@@ -5,5 +5,5 @@
 
 pub mod cluster;
 pub mod embedded;
+mod file_limit;
 pub mod remote;
-mod starved;

@@ -6,11 +6,11 @@
 //! of an embedded cluster.
 
 mod connection;
-mod found;
+mod discovery;
+mod lost_messages;
 mod members;
 mod merge;
 mod options;
-mod overdue;
 mod sessions;
 
 use std::fmt;
@@ -23,9 +23,9 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::live::remote::connection::{
     RemoteOperation, RemoteRequest, RequestResult, SessionItem, SessionStart,
 };
-use crate::live::remote::found::FoundMembers;
+use crate::live::remote::discovery::FoundMembers;
+use crate::live::remote::lost_messages::Overdue;
 use crate::live::remote::merge::{Merge, MergeItem};
-use crate::live::remote::overdue::Overdue;
 use crate::live::remote::sessions::Sessions;
 use crate::net::client::Connection;
 use crate::net::peers::liveness::sleep_after_lookup;

@@ -24,7 +24,7 @@ use crate::net::service::answer_size;
 use crate::net::service::batching::Batching;
 use crate::net::service::busy::BUSY;
 use crate::net::service::deadline::MAY_TAKE_EFFECT;
-use crate::net::service::{heartbeat, next_number};
+use crate::net::service::{next_number, watch_heartbeat};
 use crate::net::wire;
 use crate::net::wire::kv_client::KvClient;
 use crate::net::wire::replica_client::ReplicaClient;
@@ -255,8 +255,8 @@ impl WatchConnection {
     pub async fn watch(&self, prefix: &str) -> Result<Updates, CallError> {
         let call = || {
             let mut request = Request::new(wire::WatchRequest { prefix: prefix.to_owned() });
-            heartbeat::FLAG.set(request.metadata_mut());
-            let mut stub = KvClient::new(MapResponse::new(self.0.clone(), heartbeat::expect));
+            watch_heartbeat::FLAG.set(request.metadata_mut());
+            let mut stub = KvClient::new(MapResponse::new(self.0.clone(), watch_heartbeat::expect));
             async move { stub.watch(request).await }
         };
         let is_news = |it: &WatchUpdate| !matches!(it, WatchUpdate::Changes(all) if all.is_empty());

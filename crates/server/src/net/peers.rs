@@ -2,8 +2,8 @@
 
 pub(crate) mod bulk;
 pub mod handshake;
+pub(crate) mod heartbeat;
 pub(crate) mod link;
 pub mod liveness;
-pub(crate) mod pulse;
 pub(crate) mod reachability;
 pub(crate) mod tls;

@@ -7,8 +7,8 @@ mod chunk;
 mod connections;
 mod kv;
 mod members;
-mod moment;
 mod responder;
+mod store_stream;
 mod watch;
 
 use std::fmt;
@@ -57,7 +57,7 @@ use crate::net::monitor::{MonitorHost, MonitorService};
 use crate::net::peers::bulk;
 use crate::net::peers::bulk::Heartbeats;
 use crate::net::peers::handshake::{Admitted, Handshake};
-use crate::net::peers::pulse::LastPulse;
+use crate::net::peers::heartbeat::LastPulse;
 use crate::net::service::batching::Batching;
 use crate::net::service::bounds::budget::Charge;
 use crate::net::service::bounds::calls::{AdmissionLayer, AdmittedCall};

@@ -13,7 +13,6 @@
 
 mod backpressure;
 pub(crate) mod breakpoints;
-mod change;
 pub(crate) mod clock;
 pub mod driver;
 pub mod event_throttle;
@@ -21,12 +20,13 @@ pub(crate) mod handle;
 pub(crate) mod launch;
 mod links;
 mod locator;
+mod membership_change;
 mod memory;
 mod metrics;
-mod neighbours;
 pub(crate) mod options;
 #[cfg(feature = "otlp")]
 pub mod otlp;
+mod peer_health;
 mod quota;
 mod send_window;
 pub(crate) mod sessions;

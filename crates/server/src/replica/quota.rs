@@ -9,7 +9,7 @@ use tracing::warn;
 use crate::net::formats::convert::ClientRequest;
 use crate::net::server::PendingRequest;
 use crate::net::service::throttle::Throttle;
-use crate::replica::neighbours::count;
+use crate::replica::peer_health::count;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::node::Grouping;
 use epaxos_protocol::replica::{Replica, record_growth_max};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use crate::net::peers::pulse::LastPulse;
+use crate::net::peers::heartbeat::LastPulse;
 use crate::net::service::health::Health;
 use crate::replica::quota::QuotaStatus;
 use crate::replica::stats::ReplicaStats;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use epaxos_protocol::terms::epoch::{Member, Membership, Standing};
 use epaxos_protocol::terms::id::ReplicaId;
-use epaxos_server::net::peers::handshake::place::resembles;
+use epaxos_server::net::peers::handshake::membership::resembles;
 
 use crate::cluster::{Cluster, Machine, Origin};
 use crate::network::{Host, address};

@@ -1,7 +1,7 @@
 //! Finds the instance that keeps another one from the fast path.
 
 use crate::explain::evidence::Evidence;
-use crate::explain::knowledge::added;
+use crate::explain::known_conflicts::added;
 use epaxos_observe::view::View;
 use epaxos_observe::view::interference::AccessedKeys;
 use epaxos_protocol::terms::id::InstanceId;

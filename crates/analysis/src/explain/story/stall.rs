@@ -2,8 +2,8 @@
 
 use crate::explain::attempt::Reachability;
 use crate::explain::evidence::Evidence;
-use crate::explain::standing::{Standing, Takeover};
 use crate::explain::story::wording::name;
+use crate::explain::undecided::{Standing, Takeover};
 use crate::explain::wait;
 use epaxos_observe::view::wait::WaitCause;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};

@@ -1,7 +1,7 @@
 //! The short wordings of the reasons that the answers give in full.
 
 use crate::explain::evidence::Evidence;
-use crate::explain::knowledge::{added, known_conflict, proposal_or_reply};
+use crate::explain::known_conflicts::{added, known_conflict, proposal_or_reply};
 use crate::explain::order::{Tiebreak, depends};
 use crate::explain::phrase::names;
 use epaxos_observe::view::InstanceView;

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use fastrand::Rng;
 
 use crate::sim::plan::{DiskModel, Plan};
-use crate::sim::simulation::attendance::Attendance;
 use crate::sim::simulation::disks::Disk;
+use crate::sim::simulation::server_mode::Attendance;
 use epaxos_observe::control::node_gate::NodeGate;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::host::Restartable;

@@ -2,8 +2,8 @@
 //! [contract](epaxos_protocol::host) of a host.
 
 use crate::sim::counter::Counter;
-use crate::sim::pairs::Forgetting;
 use crate::sim::plan::DiskModel;
+use crate::sim::rule_pairs::Forgetting;
 use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::machine::{SimulatedNode, Ticket};
 use crate::sim::simulation::{Checked, DURABILITY, Finding, NODE, Simulation, UNWATCHED};

@@ -5,8 +5,8 @@
 
 use crate::sim::modes::{DuringSweep, Mode};
 use crate::sim::plan::choice::one_of;
-use crate::sim::simulation::attendance::Attendance;
 use crate::sim::simulation::machine::SimulatedNode;
+use crate::sim::simulation::server_mode::Attendance;
 use crate::sim::simulation::{Checked, Simulation};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::event::Event;

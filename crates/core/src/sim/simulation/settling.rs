@@ -2,7 +2,7 @@
 
 use crate::sim::counter::Counter;
 use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, STEADY_LOAD, Simulation};
-use crate::sim::steady::check_steady_load;
+use crate::sim::steady_load::check_steady_load;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::host::Restartable;

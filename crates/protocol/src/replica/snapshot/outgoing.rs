@@ -6,7 +6,7 @@
 
 use crate::event::Reason;
 use crate::image::{DraftImage, OutgoingImage};
-use crate::replica::draft::Parts;
+use crate::replica::incremental_snapshot::Parts;
 use crate::replica::{Output, Replica, require};
 use crate::terms::command::{Command, StateMachine};
 use crate::terms::id::ReplicaId;

@@ -9,9 +9,9 @@ use crate::state::durable::Durable;
 use crate::state::validity::{InvalidState, ensure};
 use crate::terms::id::{Ballot, InstanceId, ReplicaId};
 use crate::terms::instance::Phase;
+use crate::terms::instance_space::Rows;
 use crate::terms::message::RecoverReply;
 use crate::terms::quorum::{PreAcceptTally, ReplicaSet};
-use crate::terms::space::Rows;
 use crate::terms::time::Time;
 
 /// The attempts of a replica. Each has exactly one timer. A crash loses them.

@@ -12,7 +12,7 @@ use crate::terms::attributes::{Attributes, Dependencies};
 use crate::terms::command::{Key, Payload, SCANS};
 use crate::terms::id::InstanceId;
 use crate::terms::instance::{Instance, Proposal};
-use crate::terms::space::Rows;
+use crate::terms::instance_space::Rows;
 use crate::util::thresholds::Threshold;
 
 /// Finds every recorded instance by its keys, until the replica forgets them.

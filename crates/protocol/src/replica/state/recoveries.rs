@@ -8,7 +8,7 @@ use crate::image::{RecoveryImage, RunningImage};
 use crate::replica::{Options, Timeouts};
 use crate::state::validity::{InvalidState, ensure};
 use crate::terms::id::InstanceId;
-use crate::terms::space::Rows;
+use crate::terms::instance_space::Rows;
 use crate::terms::time::Time;
 use crate::util::rng::random_number;
 

@@ -4,9 +4,9 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use crate::store::execution::auxiliary_vertices::Links;
 use crate::store::execution::edges::{Edges, Place};
 use crate::store::execution::graph::{Graph, Key, LINK_KEY, VertexId, VertexState};
-use crate::store::execution::links::Links;
 use crate::terms::id::InstanceId;
 
 /// A search through the graph, from one candidate after another.

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
+use crate::store::execution::auxiliary_vertices::{Link, Links};
 use crate::store::execution::edges::{Edges, Place};
 use crate::store::execution::index::{Index, Tails};
-use crate::store::execution::links::{Link, Links};
 use crate::store::execution::row::{Cell, ExecutionRow, Pending};
 use crate::store::execution::waiting::WaitingInstances;
 use crate::store::keys::{KeyAccess, KeyAccesses, KeyId};

@@ -7,8 +7,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use crate::cells::glyphs;
-use crate::cells::graph::fan;
 use crate::cells::graph::geometry::{LabelArea, Point, direction, point, signed};
+use crate::cells::graph::neighbours;
 use crate::cells::graph::picture::{GraphPicture, PlacedNode, Shape};
 use crate::cells::text;
 use crate::cells::theme::Theme;
@@ -165,7 +165,7 @@ impl GraphPainter<'_> {
         let bottom = areas().map(|area| area.y).fold(0, i64::max);
         if picture.shape == Shape::Fan {
             let all: Vec<_> = picture.nodes.iter().map(|node| node.area).collect();
-            let [left, right] = fan::trunks(&all);
+            let [left, right] = neighbours::trunks(&all);
             return [
                 [left - 2, (right + CAPTION_COLUMNS).min(i64::from(self.area.width) - 2)],
                 [top, bottom],

@@ -2,8 +2,8 @@
 
 use crate::cells::graph::edges;
 use crate::cells::graph::edges::{EdgeNeed, RoutedEdge};
-use crate::cells::graph::fan;
 use crate::cells::graph::geometry::{LabelArea, Point, point};
+use crate::cells::graph::neighbours;
 use crate::cells::graph::order::{ComponentSize, InstanceOrder};
 use crate::cells::graph::relation::{KnownInstance, Successors};
 use crate::cells::graph::route::EdgeRouter;
@@ -153,14 +153,14 @@ impl GraphPicture {
         let areas: Vec<LabelArea> = self.nodes.iter().map(|node| node.area).collect();
         let names = self.lanes.iter().map(|(_, y)| LabelArea { x: 0, y: *y, width: 2 });
         let mut router = EdgeRouter::new(size, areas.iter().copied().chain(names));
-        let [left, right] = fan::trunks(&areas);
+        let [left, right] = neighbours::trunks(&areas);
         for (need, from, to) in edges::by_need(graph, instances, self.selected, self.is_ring()) {
             let cells = match (self.shape, need) {
                 (Shape::Fan, _) if self.selected == Some(from) => {
-                    Some(fan::line(areas[from], areas[to], left))
+                    Some(neighbours::line(areas[from], areas[to], left))
                 }
                 (Shape::Fan, _) if self.selected == Some(to) => {
-                    Some(fan::line(areas[from], areas[to], right))
+                    Some(neighbours::line(areas[from], areas[to], right))
                 }
                 (Shape::Fan, _) | (_, EdgeNeed::Implied) => None,
                 _ => router.add(areas[from], areas[to], need != EdgeNeed::Welcome),

@@ -5,13 +5,13 @@ use std::ops::Range;
 
 use strum::EnumCount;
 
-use crate::cells::graph::fan;
 use crate::cells::graph::geometry::{Point, signed};
 use crate::cells::graph::label::LabelForm;
 use crate::cells::graph::label::LabelForm::{Command, Key, Name, Whole};
 use crate::cells::graph::label::labels;
 use crate::cells::graph::layout;
 use crate::cells::graph::layout::{Arrangement, NodeOutline, NodeSpacing};
+use crate::cells::graph::neighbours;
 use crate::cells::graph::order::{COMMANDS_MAX, InstanceOrder};
 use crate::cells::graph::surroundings::Surroundings;
 use crate::cells::text;
@@ -127,7 +127,7 @@ impl<'a> GraphWindow<'a> {
             positions.sort_unstable();
             let nodes = self.outlines(&positions);
             let mut forms = [Whole, Command].into_iter();
-            Some((positions, forms.find_map(|form| fan::arrange(&nodes, form, self.size))?))
+            Some((positions, forms.find_map(|form| neighbours::arrange(&nodes, form, self.size))?))
         })
     }
 

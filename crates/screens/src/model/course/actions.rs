@@ -6,7 +6,7 @@ use crate::model::context::Context;
 use crate::model::context::Navigation;
 use crate::model::context::Severity;
 use crate::model::course::Course;
-use crate::model::course::animation::actions::finish_film;
+use crate::model::course::animation::actions::finish_animation;
 use crate::model::course::animation::actions::introduce_step;
 use crate::model::course::challenge::ActiveChallenge;
 use crate::model::course::challenge::actions::open_challenge;
@@ -139,9 +139,9 @@ pub(in crate::model) fn show_page(cx: &mut Context, page: usize) {
     if active.is_complete() {
         entry.score = Some(active.score());
     }
-    let film = active.film();
-    cx.course.step = Some(Box::new(film));
-    finish_film(cx);
+    let animation = active.animation();
+    cx.course.step = Some(Box::new(animation));
+    finish_animation(cx);
     // The page explains the step. A sentence about its last event would cover the lowest rows.
     cx.feedback.clear_message();
     cx.navigate(Navigation::TextStart);
@@ -163,10 +163,10 @@ pub(crate) fn go_on(cx: &mut Context) {
         None if cx.course.shown_challenge().is_some() => continue_challenge(cx),
         None => open_selected(cx),
         Some(_) if !cx.showing().is_lesson() => return_to_lesson(cx),
-        // A paused film goes on step by step.
-        Some(_) if cx.is_within_film() && !cx.playback.is_on() => {
+        // A paused animation goes on step by step.
+        Some(_) if cx.is_within_animation() && !cx.playback.is_on() => {
             if cx.is_after_lesson_step() {
-                finish_film(cx);
+                finish_animation(cx);
             } else {
                 control_player(cx, PlayerAction::Step);
             }
@@ -175,14 +175,15 @@ pub(crate) fn go_on(cx: &mut Context) {
     }
 }
 
-/// Goes back by pages, at most to the first one. A paused film goes back step by step.
+/// Goes back by pages, at most to the first one. A paused animation goes back step by step.
 pub(crate) fn turn_pages_back(cx: &mut Context, count: u32) {
     for _ in 0..count {
         let Some(page) = cx.lesson().map(|active| active.page) else { return };
-        let is_at_start = cx.film().is_none_or(|film| film.start == cx.timeline.position().1);
+        let is_at_start =
+            cx.animation().is_none_or(|animation| animation.start == cx.timeline.position().1);
         if !cx.showing().is_lesson() {
             return_to_lesson(cx);
-        } else if cx.is_within_film() && !cx.playback.is_on() && !is_at_start {
+        } else if cx.is_within_animation() && !cx.playback.is_on() && !is_at_start {
             step_back(cx, 1);
         } else if let Some(before) = page.checked_sub(1) {
             show_page(cx, before);
@@ -283,13 +284,13 @@ fn continue_challenge(cx: &mut Context) {
     }
 }
 
-/// Records the progress in the lesson, and lets the film of its step follow the displayed position.
+/// Records the progress in the lesson, and lets the animation of its step follow the displayed position.
 pub(crate) fn sync_lesson(cx: &mut Context) {
     if let Some(active) = cx.course.lessons.as_ref().and_then(Lessons::shown) {
         active.record(cx.settings.lessons.entry(active.lesson.title.clone()).or_default());
     }
-    if let Some(film) = cx.course.step_mut() {
-        film.follow(cx.timeline.position().1);
+    if let Some(animation) = cx.course.step_mut() {
+        animation.follow(cx.timeline.position().1);
     }
 }
 

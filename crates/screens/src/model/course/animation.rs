@@ -1,4 +1,4 @@
-//! The step of a lesson as a short film. Its run is known, so each message leaves in time for its delivery,
+//! The step of a lesson as a short animation. Its run is known, so each message leaves in time for its delivery,
 //! and several travel at once. The unit of time is a *hop*: the way of a message along a whole link.
 
 pub(crate) mod actions;
@@ -14,8 +14,8 @@ use epaxos_observe::events::log::{instance_of, proposed_instance};
 use epaxos_observe::view::in_flight::Flight;
 use epaxos_protocol::terms::id::{InstanceId, MessageId};
 
-/// When each step of the run happens, and how far the film has come.
-pub(crate) struct StepFilm {
+/// When each step of the run happens, and how far the animation has come.
+pub(crate) struct StepAnimation {
     /// The branch of the lesson.
     branch: BranchId,
     /// The position before its first step.
@@ -41,7 +41,7 @@ pub(crate) enum Quiz {
     Open,
 }
 
-impl StepFilm {
+impl StepAnimation {
     /// Plans the steps of a run from a position on, and stands at their end.
     pub(crate) fn new(branch: BranchId, start: u64, result: SimulatedCluster) -> Self {
         let log = &result.view().log;
@@ -84,12 +84,12 @@ impl StepFilm {
         self.times.is_empty()
     }
 
-    /// Whether a message is sent or delivered in this film.
+    /// Whether a message is sent or delivered in this animation.
     pub(crate) fn moves(&self, id: MessageId) -> bool {
         self.departures.contains_key(&id) || self.arrivals.contains_key(&id)
     }
 
-    /// Returns the instance that the film is about: its last new one, or else that of its last message.
+    /// Returns the instance that the animation is about: its last new one, or else that of its last message.
     pub(crate) fn subject(&self) -> Option<InstanceId> {
         let entries = || self.result.view().log.iter().rev().take(self.times.len());
         let proposed = entries().find_map(|entry| proposed_instance(entry));
@@ -105,9 +105,9 @@ impl StepFilm {
         self.now >= self.length()
     }
 
-    /// Lets real time pass. A long film runs faster.
+    /// Lets real time pass. A long animation runs faster.
     pub(crate) fn advance(&mut self, elapsed: Duration) {
-        let hop = HOP.as_secs_f64().min(FILM_MAX.as_secs_f64() / self.length());
+        let hop = HOP.as_secs_f64().min(ANIMATION_MAX.as_secs_f64() / self.length());
         self.now += elapsed.as_secs_f64() / hop;
     }
 
@@ -136,7 +136,7 @@ impl StepFilm {
 
 const HOP: Duration = Duration::from_millis(1_100);
 
-const FILM_MAX: Duration = Duration::from_secs(5);
+const ANIMATION_MAX: Duration = Duration::from_secs(5);
 
 /// The hops before an action, and between two steps of one replica, whose order matters.
 const PAUSE: f64 = 0.5;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::model::context::LessonProgress;
-use crate::model::course::animation::{Quiz, StepFilm};
+use crate::model::course::animation::{Quiz, StepAnimation};
 use epaxos_core::lesson::play::Scene;
 use epaxos_core::lesson::{Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
@@ -125,10 +125,10 @@ impl ActiveLesson {
         }
     }
 
-    /// Returns the film of the current step.
-    pub(crate) fn film(&self) -> StepFilm {
+    /// Returns the animation of the current step.
+    pub(crate) fn animation(&self) -> StepAnimation {
         let start = self.scenes[..self.page].last().map_or(0, Scene::at);
-        StepFilm::new(self.branch, start, self.scene().cluster.clone())
+        StepAnimation::new(self.branch, start, self.scene().cluster.clone())
     }
 
     /// Goes to a page, and copies the steps up to it into the branch. Creates the branch at the

@@ -30,7 +30,7 @@ impl Monitor {
         }
         let cx = &self.context;
         let (branch, at) = match cx.course.step() {
-            Some(step) if cx.is_film_playing() => step.end(),
+            Some(step) if cx.is_animation_playing() => step.end(),
             _ => cx.timeline.position(),
         };
         let fragment = link::fragment_of(cx.timeline.run_tree(), branch, at)?;

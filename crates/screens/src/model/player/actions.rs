@@ -7,8 +7,8 @@ use crate::command::action::PlayerAction;
 use crate::command::rates::RateChange;
 use crate::model::confirmation::rule::confirm_command;
 use crate::model::context::{Context, Severity};
-use crate::model::course::animation::actions::play_film;
-use crate::model::course::animation::actions::run_film;
+use crate::model::course::animation::actions::play_animation;
+use crate::model::course::animation::actions::run_animation;
 use crate::model::player::playback::actions::set_rate;
 use crate::model::player::playback::actions::start_playback;
 use crate::model::player::{Ahead, Player};
@@ -49,7 +49,7 @@ impl Context {
 fn play_or_pause(cx: &mut Context) {
     match cx.ahead() {
         _ if cx.playback.on => cx.playback.on = false,
-        _ if cx.film().is_some() => play_film(cx),
+        _ if cx.animation().is_some() => play_animation(cx),
         Ahead::RecordedSteps | Ahead::Deliveries => start_playback(cx),
         // In a script, a branch stands still between any two commands.
         Ahead::Time if cx.view().conditions.paused || cx.has_real_time() && cx.stands_still() => {
@@ -142,8 +142,8 @@ pub(crate) fn waits_for_release(cx: &mut Context, action: Action) -> bool {
 
 /// Takes the next step if it is due.
 pub(in crate::model) fn play_next_step(cx: &mut Context, now: Duration) {
-    if cx.is_within_film() {
-        return run_film(cx);
+    if cx.is_within_animation() {
+        return run_animation(cx);
     }
     // The playback waits for the previous step.
     if !cx.playback.on || !cx.timeline.is_idle() {

@@ -52,8 +52,8 @@ impl Marker {
     /// Whether the message has no part in the story. A change of the members concerns every command.
     /// The broadcast of the rival's decision would only cover the subject.
     pub(crate) fn is_background(&self, cx: &Context) -> bool {
-        if cx.is_within_film() {
-            return cx.film().is_some_and(|film| !film.moves(self.id));
+        if cx.is_within_animation() {
+            return cx.animation().is_some_and(|animation| !animation.moves(self.id));
         }
         let Some(story) = cx.running_story() else { return false };
         let is_of_rival = story.rival == Some(self.instance) && self.kind != MessageKind::Commit;
@@ -127,8 +127,8 @@ impl MovingMessages {
             let place = (gate - QUEUE_STEP * f64::from(*before)).max(gate - GATE + QUEUE_END)
                 * length(marker.link);
             *before += 1;
-            let along = match cx.film() {
-                Some(film) if !cx.settings.reduces_motion => film.along(flight, place),
+            let along = match cx.animation() {
+                Some(animation) if !cx.settings.reduces_motion => animation.along(flight, place),
                 _ => place * self.ways.get(&marker.id).map_or(1.0, share),
             };
             markers.push(Marker { along, ..marker });

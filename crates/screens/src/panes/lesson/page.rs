@@ -302,7 +302,7 @@ fn step_page(cx: &DrawContext, active: &ActiveLesson, step: &LessonStep, columns
             let advice = format!("You are on your own branch, {}.", cx.timeline.branch().name);
             (advice, Some(offer(cx, CourseAction::Next, "back to the lesson")))
         }
-        _ if cx.is_within_film() && !cx.playback.is_on() => {
+        _ if cx.is_within_animation() && !cx.playback.is_on() => {
             ("The step is paused.".to_owned(), Some(cx.offer(PlayerAction::PauseOrRun, "play")))
         }
         Some((_, None)) => (how_to_answer(cx).to_owned(), None),

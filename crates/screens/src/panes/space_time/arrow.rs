@@ -4,8 +4,8 @@ use ratatui::buffer::Buffer;
 use ratatui::style::Style;
 
 use crate::cells::text;
+use crate::panes::space_time::labels::fitting;
 use crate::panes::space_time::lanes::{End, Lanes};
-use crate::panes::space_time::words::fitting;
 
 /// The fate of the message that an arrow shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

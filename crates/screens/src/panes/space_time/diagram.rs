@@ -8,10 +8,10 @@ use crate::cells::glyphs;
 use crate::cells::text;
 use crate::model::context::Context;
 use crate::panes::space_time::arrow::{self, Fate, Look};
+use crate::panes::space_time::labels;
 use crate::panes::space_time::lanes::{End, Lanes, gutter};
 use crate::panes::space_time::lifelines::Down;
 use crate::panes::space_time::rows::{DiagramItem, SpaceTime};
-use crate::panes::space_time::words;
 use crate::widgets::draw::phases::kind_style;
 use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::view::in_flight::Flight;
@@ -136,7 +136,7 @@ impl Diagram<'_> {
         let style = kind_style(theme, envelope.message.kind());
         let style = if selected { style.patch(theme.selection()) } else { style };
         let look = Look { fate: Fate::InFlight, line: theme.dim(), label: style };
-        let labels = words::labels(self.cx.view(), envelope);
+        let labels = labels::labels(self.cx.view(), envelope);
         let sender = envelope.id.sender;
         match (lanes.end(sender), lanes.end(envelope.to)) {
             // A message from a hidden lane enters at the edge.

@@ -9,9 +9,9 @@ use crate::cells::glyphs;
 use crate::cells::text;
 use crate::panes::space_time::arrow::{self, Fate, Look};
 use crate::panes::space_time::diagram::Diagram;
+use crate::panes::space_time::labels;
 use crate::panes::space_time::lanes::{End, SPACING_LEAST, gutter};
 use crate::panes::space_time::rows::{EventRow, Zoom};
-use crate::panes::space_time::words;
 use crate::widgets::draw::members;
 use crate::widgets::draw::phases::kind_style;
 use epaxos_observe::causality::CausalOrder;
@@ -193,7 +193,7 @@ impl EventDrawing<'_> {
     fn message(&self, buffer: &mut Buffer, envelope: &Envelope, fate: Fate) {
         let Diagram { cx, lanes, .. } = self.diagram;
         let ends = (lanes.end(envelope.id.sender), lanes.end(envelope.to));
-        self.arrow(buffer, ends, &words::labels(cx.view(), envelope), fate);
+        self.arrow(buffer, ends, &labels::labels(cx.view(), envelope), fate);
     }
 
     /// Draws a delivery, or several deliveries of one broadcast. If the lane of the sender is
@@ -203,7 +203,7 @@ impl EventDrawing<'_> {
         let folded = self.row.also.iter();
         let folded: Vec<ReplicaId> =
             folded.filter_map(|id| Some(cx.view().log.get(*id)?.step.replica)).collect();
-        let mut labels = words::labels(cx.view(), envelope);
+        let mut labels = labels::labels(cx.view(), envelope);
         if !folded.is_empty() {
             labels = labels.iter().map(|label| format!("{label} x{}", folded.len() + 1)).collect();
         }
@@ -219,7 +219,7 @@ impl EventDrawing<'_> {
         if let (Fate::Through, End::At(x)) = (fate, from)
             && from == lanes.end(self.entry.step.replica)
         {
-            let label = words::fitting(&labels, usize::from(SPACING_LEAST) * 2);
+            let label = labels::fitting(&labels, usize::from(SPACING_LEAST) * 2);
             let style = self.style(cx.theme().dim());
             self.beside(buffer, x, self.y, &format!("◄┄ {label}"), style, 0);
         }
@@ -261,7 +261,7 @@ impl EventDrawing<'_> {
         let Diagram { rows, cx, lanes, .. } = self.diagram;
         let End::At(x) = lanes.end(at) else { return };
         let theme = cx.theme();
-        let (_, phase) = words::outcome(self.entry, false);
+        let (_, phase) = labels::outcome(self.entry, false);
         let (symbol, style) = match phase {
             Some(phase) if rows.zoom() == Zoom::One => {
                 (phase.letter().to_string(), theme.phase(phase))
@@ -342,10 +342,10 @@ impl EventDrawing<'_> {
     fn note(&self, buffer: &mut Buffer, y: u16) {
         let Diagram { cx, lanes, .. } = self.diagram;
         let End::At(x) = lanes.end(self.entry.step.replica) else { return };
-        let (mut note, phase) = words::outcome(self.entry, true);
+        let (mut note, phase) = labels::outcome(self.entry, true);
         let (left, right) = self.room_beside(x, 0);
         if text::width(&note) > left.max(right) {
-            (note, _) = words::outcome(self.entry, false);
+            (note, _) = labels::outcome(self.entry, false);
         }
         let theme = cx.theme();
         let plain =

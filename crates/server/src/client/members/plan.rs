@@ -1,7 +1,7 @@
 //! The members that an operator wants, and the next change toward them.
 
+use crate::client::discovery::Survey;
 use crate::client::members::words::absence;
-use crate::client::survey::Survey;
 use crate::net::client::members::MemberState;
 use epaxos_protocol::feasibility::Refusal;
 use epaxos_protocol::terms::epoch::{Incarnation, Member};

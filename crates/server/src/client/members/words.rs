@@ -1,6 +1,6 @@
 //! Describes the answers of a survey.
 
-use crate::client::survey::{Survey, SurveyAnswer};
+use crate::client::discovery::{Survey, SurveyAnswer};
 use crate::net::client::members::MemberState;
 use epaxos_protocol::terms::id::ReplicaId;
 

@@ -9,7 +9,7 @@ use tonic::transport::Channel;
 use crate::net::client::{CallError, send};
 use crate::net::peers::handshake::history::Roster;
 use crate::net::peers::liveness::{Dialer, Distance};
-use crate::net::service::trouble::{Trouble, TroubleKind};
+use crate::net::service::not_ready::{Trouble, TroubleKind};
 use crate::net::wire;
 use crate::net::wire::members_client::MembersClient;
 use crate::security::credentials::Credentials;

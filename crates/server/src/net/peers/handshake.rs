@@ -6,7 +6,7 @@
 //! results of a process's handshakes, and [`Handshake`] is the interface for links and servers.
 
 pub mod history;
-pub mod place;
+pub mod membership;
 
 use std::any::Any;
 use std::fmt;

@@ -15,7 +15,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
-use crate::net::peers::pulse::LastPulse;
+use crate::net::peers::heartbeat::LastPulse;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::quorum::ReplicaSet;
 

@@ -10,7 +10,7 @@ use tracing::info;
 
 use crate::net::formats::backup_file::{BackupHeader, BackupItem, BackupWriter};
 use crate::net::monitor::MonitorHost;
-use crate::net::server::moment::{new_moment, while_read};
+use crate::net::server::store_stream::{new_moment, while_read};
 use crate::net::server::{Service, admitted_call};
 use crate::net::wire::backup_server::{Backup, BackupServer};
 use crate::net::wire::{TakeRequest, TakeResponse};

@@ -6,14 +6,14 @@ use futures::stream::{self, BoxStream};
 use tonic::{Code, Request, Response, Status};
 
 use super::Incoming;
-use super::moment::{new_moment, while_read};
 use super::responder::Charged;
+use super::store_stream::{new_moment, while_read};
 use super::watch::{PendingWatch, WatchReceiver, WatchResponses};
 use super::{Service, admitted_call};
 use crate::net::formats::convert::{ClientRequest, InvalidMessage};
 use crate::net::service::batching::Batching;
 use crate::net::service::bounds::calls::AdmittedCall;
-use crate::net::service::{heartbeat, next_number};
+use crate::net::service::{next_number, watch_heartbeat};
 use crate::net::wire;
 use crate::net::wire::kv_server::Kv;
 use epaxos_protocol::replica::ListOrder;
@@ -143,10 +143,10 @@ impl<C: Send + 'static> Kv for Service<C> {
         request: Request<wire::WatchRequest>,
     ) -> Result<Response<WatchResponses>, Status> {
         let receiver = self.open_watch(&admitted_call(&request), &request.get_ref().prefix).await?;
-        let has_heartbeats = heartbeat::FLAG.is_set(request.metadata());
+        let has_heartbeats = watch_heartbeat::FLAG.is_set(request.metadata());
         let mut response = Response::new(receiver.into_responses(has_heartbeats, self.stopped()));
         if has_heartbeats {
-            heartbeat::FLAG.set(response.metadata_mut());
+            watch_heartbeat::FLAG.set(response.metadata_mut());
         }
         Ok(response)
     }

@@ -13,7 +13,7 @@ use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::timeout;
 use tonic::Status;
 
-use crate::net::service::heartbeat;
+use crate::net::service::watch_heartbeat;
 use crate::net::wire;
 use epaxos_protocol::node::WatchUpdate;
 use epaxos_protocol::terms::command::Key;
@@ -112,7 +112,7 @@ impl WatchReceiver {
             return self.updates.recv().await;
         }
         loop {
-            if let Ok(offered) = timeout(heartbeat::INTERVAL, self.updates.recv()).await {
+            if let Ok(offered) = timeout(watch_heartbeat::INTERVAL, self.updates.recv()).await {
                 return offered;
             }
             self.is_silent.store(true, Ordering::Relaxed);

@@ -24,8 +24,8 @@ mod arrival;
 pub(crate) mod budget;
 pub(crate) mod calls;
 mod handshakes;
+mod read_ahead;
 pub(crate) mod secure;
-mod turns;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -36,7 +36,7 @@ use tokio::time::Instant;
 
 use crate::net::service::bounds::budget::{Account, Budget};
 use crate::net::service::bounds::handshakes::OpenHandshakes;
-use crate::net::service::bounds::turns::Turns;
+use crate::net::service::bounds::read_ahead::Turns;
 use crate::net::service::throttle::Throttle;
 use crate::security::identity::PeerIdentity;
 use crate::world;

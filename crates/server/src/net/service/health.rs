@@ -9,8 +9,8 @@ use tonic::{Request, Response, Status};
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse, health_server};
 
-use crate::net::peers::pulse;
-use crate::net::peers::pulse::LastPulse;
+use crate::net::peers::heartbeat;
+use crate::net::peers::heartbeat::LastPulse;
 
 /// Whether a replica works.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,7 +64,7 @@ impl health_server::Health for HealthService {
             ServingStatus::ServiceUnknown => Err(Status::not_found("service not registered")),
             status => {
                 let mut response = Response::new(HealthCheckResponse { status: status.into() });
-                if request.metadata().contains_key(pulse::KEY) {
+                if request.metadata().contains_key(heartbeat::KEY) {
                     self.pulse.write(response.metadata_mut());
                 }
                 Ok(response)

@@ -1,7 +1,7 @@
 //! The control operations of users and scripts on one replica and its gate.
 
 use crate::net::peers::handshake::history::Footprint;
-use crate::net::service::trouble::Trouble;
+use crate::net::service::not_ready::Trouble;
 use crate::replica::driver::Driver;
 use crate::replica::driver::operation::{ControlOperation, UserOperation};
 use epaxos_observe::control::error::ControlError;

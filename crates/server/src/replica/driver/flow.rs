@@ -39,7 +39,7 @@ pub(super) struct FlowControl {
     counted: Option<(u64, u64)>,
     /// The bytes of the requests that the node has received, and not proposed yet.
     unproposed: u64,
-    /// See [`Flow::received`](crate::net::peers::pulse::Flow::received).
+    /// See [`Flow::received`](crate::net::peers::heartbeat::Flow::received).
     pub received: [u64; REPLICAS_MAX],
 }
 

@@ -1,7 +1,7 @@
 //! Hedged requests: a client that gets no answer in time sends the same request to a further replica.
 //!
 //! Under overload all answers are late. If each replica proposed its copy, the load would multiply, and the answers
-//! would stay late. Replicas therefore exchange [claims](crate::net::service::claims), and the later copies wait.
+//! would stay late. Replicas therefore exchange [claims](crate::net::service::large_requests), and the later copies wait.
 //!
 //! A request waits if a serving peer has proposed it, or received it earlier. The wait ends when the command executes,
 //! the claim ends, or the peer fails. It lasts at most the takeover timeout for each such peer, up to 5 s. Claims can
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use crate::net::formats::convert::ClientRequest;
 use crate::net::peers::link::{PeerLink, TRACKED_BYTES};
 use crate::net::peers::reachability::PROBE_INTERVAL;
-use crate::net::service::claims::{Claim, RequestHash};
+use crate::net::service::large_requests::{Claim, RequestHash};
 use crate::replica::backpressure::{Arrival, WaitingRequests, is_awaited, size};
 use crate::replica::driver::Driver;
 use epaxos_protocol::node::Grouping;

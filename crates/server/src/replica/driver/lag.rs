@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::net::peers::pulse::{Flow, Progress, Role};
+use crate::net::peers::heartbeat::{Flow, Progress, Role};
 use crate::net::peers::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
 use epaxos_protocol::replica::Replica;

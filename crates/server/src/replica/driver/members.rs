@@ -9,7 +9,7 @@ use crate::net::peers::handshake::Rejection;
 use crate::net::peers::link::PeerLink;
 use crate::net::peers::liveness::Distance;
 use crate::net::peers::reachability::Contact;
-use crate::net::service::trouble::Trouble;
+use crate::net::service::not_ready::Trouble;
 use crate::replica::driver::Driver;
 use crate::replica::links::{Linker, needed};
 use crate::replica::status::Vitals;

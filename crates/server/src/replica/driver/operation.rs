@@ -7,7 +7,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::net::client::members::MemberState;
 use crate::net::peers::handshake::history::Footprint;
-use crate::net::service::trouble::Trouble;
+use crate::net::service::not_ready::Trouble;
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::stats::ReplicaStats;
 use crate::replica::status::ReplicaStatus;

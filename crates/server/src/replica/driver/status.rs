@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use crate::net::peers::heartbeat::Flow;
 use crate::net::peers::link::PeerLink;
-use crate::net::peers::pulse::Flow;
 use crate::net::peers::reachability::Contact;
 use crate::net::service::health::Health;
 use crate::replica::driver::Driver;

@@ -1,7 +1,7 @@
 //! Plays a challenge in branches: moves, undo, the solution, and the same moves under the real rule.
 
 use crate::model::context::{Context, Navigation, Severity};
-use crate::model::course::animation::actions::finish_film;
+use crate::model::course::animation::actions::finish_animation;
 use crate::model::course::challenge::ActiveChallenge;
 use crate::model::observed::Origin;
 use crate::model::reports::follow_replay;
@@ -124,7 +124,7 @@ pub(crate) fn show_real_rule(cx: &mut Context) {
 /// Returns false if it cannot be one.
 pub(crate) fn show_received(cx: &mut Context, run: &RunTree, at: u64) -> bool {
     restart_challenge(cx);
-    finish_film(cx);
+    finish_animation(cx);
     let own = cx.timeline.run_tree();
     let has_start = |active: &ActiveChallenge| active.start.is_start_of(run, BranchId::MAIN);
     if own.config() != run.config() || !cx.course.challenge.as_deref().is_none_or(has_start) {

@@ -23,7 +23,7 @@ use crate::net::wire;
 use crate::net::wire::payload::Kind;
 use epaxos_protocol::terms::command::{Command, Operation, Payload};
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
-use epaxos_protocol::terms::space::Row;
+use epaxos_protocol::terms::instance_space::Row;
 
 /// Maximum number of batches in a dictionary.
 const BATCHES: usize = 4096;

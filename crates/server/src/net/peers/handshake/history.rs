@@ -10,7 +10,7 @@
 
 use tonic::metadata::MetadataMap;
 
-use crate::net::peers::handshake::place::{FOOTPRINT_PLACE, PLACE, Place};
+use crate::net::peers::handshake::membership::{FOOTPRINT_PLACE, PLACE, Place};
 use crate::net::peers::handshake::{HelloError, LogIncarnation, insert, single_value};
 use epaxos_protocol::state::durable::Durable;
 use epaxos_protocol::terms::attributes::Dependencies;

@@ -20,8 +20,8 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::net::peers::handshake::insert;
+use crate::net::peers::heartbeat;
 use crate::net::peers::liveness::{Dialer, USER_TIMEOUT};
-use crate::net::peers::pulse;
 use crate::net::peers::reachability::{Contact, PROBE_INTERVAL};
 
 /// Detects that a stream has stalled. It counts answers, and not time: a stopped process is no fault of the stream.
@@ -138,7 +138,7 @@ impl<'a> Prober<'a> {
 
     async fn ask(&self, channel: &Channel) -> Result<MetadataMap, Status> {
         let mut request = Request::new(HealthCheckRequest::default());
-        insert(request.metadata_mut(), pulse::KEY, "?");
+        insert(request.metadata_mut(), heartbeat::KEY, "?");
         let sent = Instant::now();
         let (metadata, ..) = HealthClient::new(channel.clone()).check(request).await?.into_parts();
         if let Some(contact) = self.contact {

@@ -10,7 +10,7 @@ use super::queue::{QUEUE, QUEUE_BYTES};
 use super::*;
 use crate::admission::{PeerAdmission, RejectionReporter};
 use crate::net::peers::handshake::{Hello, LogIncarnation};
-use crate::net::peers::pulse::LastPulse;
+use crate::net::peers::heartbeat::LastPulse;
 use crate::net::reserved_port::ReservedPort;
 use crate::net::server::{Incoming, Service, serve};
 use crate::net::service::bounds::{Bounds, Limits};

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::cli::arguments::known::{KnownValues, SIZES, parse_cluster_size};
+use crate::cli::arguments::known_values::{KnownValues, SIZES, parse_cluster_size};
 
 /// The option `--replicas` of a command that takes its cluster from `--config`.
 #[derive(Clone, Copy, Debug, Args)]

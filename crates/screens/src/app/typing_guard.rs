@@ -31,5 +31,5 @@ pub(crate) struct BeforeLetter {
     pub progress: BTreeMap<String, LessonProgress>,
     pub draft: String,
     /// Whether the step of a lesson was playing. A command acts on its result.
-    pub was_film_playing: bool,
+    pub was_animation_playing: bool,
 }

@@ -14,7 +14,7 @@ use crate::command::offer::Offer;
 use crate::command::pane_key::EditKey;
 use crate::model::context::Severity;
 use crate::model::showing::Showing;
-use crate::widgets::draw::{draw_lines, offers, reason, situation};
+use crate::widgets::draw::{draw_lines, fault_advice, offers, reason};
 use crate::widgets::frame::Frame;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::prompt::Prompt;
@@ -169,7 +169,8 @@ fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style
     if narration_rows > 1 && !app.screens.shows_challenge(cx) {
         return None;
     }
-    if let Some(sentence) = cx.preview(app.mode == Mode::Prompt).or_else(|| situation::sentence(cx))
+    if let Some(sentence) =
+        cx.preview(app.mode == Mode::Prompt).or_else(|| fault_advice::sentence(cx))
     {
         return Some((sentence, cx.theme().notable()));
     }
@@ -187,5 +188,5 @@ fn offers_in_messages(app: &App) -> Vec<Offer> {
     let cx = &app.draw_context();
     let stop = cx.is_replaying().then(|| cx.offer(EditKey::Back, "stops it"));
     let lessons = cx.offer(CourseAction::Return, "returns to the lessons");
-    stop.into_iter().chain([lessons]).chain(situation::offer(cx)).collect()
+    stop.into_iter().chain([lessons]).chain(fault_advice::offer(cx)).collect()
 }

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use crate::sim::counter::Counter;
-use crate::sim::pairs::Forgetting;
+use crate::sim::rule_pairs::Forgetting;
 use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::machine::node_options;
 use crate::sim::simulation::{Checked, Simulation};

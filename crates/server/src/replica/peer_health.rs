@@ -1,4 +1,4 @@
-//! What a replica concludes from the heartbeats ([pulses](crate::net::peers::pulse)) of its peers.
+//! What a replica concludes from the heartbeats ([pulses](crate::net::peers::heartbeat)) of its peers.
 //!
 //! A link shows only whether one peer answers. The heartbeats also show whether that peer can answer a vote, whether a
 //! silent one is only cut off from here, and whether a decision has been lost on its way.
@@ -13,7 +13,7 @@
 //!
 //! All of this counts rounds, and not time: if this process was stopped itself, its peers are not to blame.
 
-use crate::net::peers::pulse::{Pulse, Role};
+use crate::net::peers::heartbeat::{Pulse, Role};
 use epaxos_protocol::terms::attributes::Dependencies;
 use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::quorum::ReplicaSet;

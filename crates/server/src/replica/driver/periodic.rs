@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::net::peers::heartbeat::{Flow, Pulse, Role};
 use crate::net::peers::link::PeerLink;
-use crate::net::peers::pulse::{Flow, Pulse, Role};
 use crate::net::peers::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
 use crate::replica::driver::lag::ProgressHistory;
 use crate::replica::driver::stragglers::Blockers;
-use crate::replica::neighbours::{Neighbours, count};
+use crate::replica::peer_health::{Neighbours, count};
 use crate::replica::status::Vitals;
 use epaxos_protocol::node::MessageGate;
 use epaxos_protocol::replica::Replica;

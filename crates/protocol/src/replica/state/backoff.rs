@@ -2,7 +2,7 @@
 
 use crate::event::{Timer, TimerKind};
 use crate::image::{LossesImage, RunningImage};
-use crate::replica::state::held::size;
+use crate::replica::state::deferred::size;
 use crate::terms::command::Command;
 use crate::terms::id::InstanceId;
 use crate::terms::time::Time;

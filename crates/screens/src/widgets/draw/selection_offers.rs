@@ -2,27 +2,27 @@
 
 use crate::cells::glyphs;
 use crate::command::action::ScreenAction;
-use crate::command::offer::{Offer, Thing};
+use crate::command::offer::{ClusterPart, Offer};
 use crate::command::pane_key::PaneKey;
 use crate::model::connectivity;
 use crate::model::context::Context;
 use crate::widgets::draw::values;
 use crate::widgets::draw::values::KEY;
-use crate::widgets::draw::{situation, welcome};
+use crate::widgets::draw::{fault_advice, welcome};
 use crate::widgets::draw_context::DrawContext;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::terms::id::ReplicaId;
 
-/// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.
-pub(crate) fn offers(thing: Thing, cx: &DrawContext) -> (String, Vec<Offer>) {
-    match thing {
-        Thing::Link(_) if cx.challenge_in_force().is_some() => Default::default(),
-        Thing::Replica(id) => (id.to_string(), of_replica(id, cx)),
-        Thing::Input(PendingInput::Wake(id)) => {
+/// Returns the name of a part, and its offers. The keys are those of the pane that has selected it.
+pub(crate) fn offers(part: ClusterPart, cx: &DrawContext) -> (String, Vec<Offer>) {
+    match part {
+        ClusterPart::Link(_) if cx.challenge_in_force().is_some() => Default::default(),
+        ClusterPart::Replica(id) => (id.to_string(), of_replica(id, cx)),
+        ClusterPart::Input(PendingInput::Wake(id)) => {
             (id.to_string(), vec![cx.offer(PaneKey::Open, "fire the timer")])
         }
-        Thing::Input(PendingInput::Deliver(id)) => {
+        ClusterPart::Input(PendingInput::Deliver(id)) => {
             let mut offers = vec![
                 cx.offer(PaneKey::Open, "deliver"),
                 cx.offer(PaneKey::Drop, "drop"),
@@ -32,7 +32,7 @@ pub(crate) fn offers(thing: Thing, cx: &DrawContext) -> (String, Vec<Offer>) {
             offers.retain(|offer| offer.command().is_none_or(|own| cx.allows(own)));
             (id.to_string(), offers)
         }
-        Thing::Link(link) => (format!("link {} {}", link.from, link.to), of_link(link, cx)),
+        ClusterPart::Link(link) => (format!("link {} {}", link.from, link.to), of_link(link, cx)),
     }
 }
 
@@ -107,7 +107,7 @@ pub(crate) fn next_steps(cx: &DrawContext) -> Vec<Offer> {
         () if cx.view().load.is_some() => Some("load off"),
         () => (!conditions.slow.is_off() && !has_slow_path).then_some(welcome::LOAD),
     };
-    let remedy = situation::remedy(cx);
+    let remedy = fault_advice::remedy(cx);
     let mut steps = Vec::from_iter(remedy.as_deref().or(experiment).map(suggest));
     // A terminal has these on its first screen. A web page needs them as buttons.
     if cx.front_end().is_in_browser() {

@@ -7,9 +7,9 @@ use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
 use crate::atomic::{AtomicFile, IfExists, Readers};
-use crate::claims::{Claim, OutputTarget};
 use crate::error::WriteError;
 use crate::output::open_descriptor;
+use crate::overwrite_guard::{Claim, OutputTarget};
 use crate::streams::Blocking;
 
 /// Opens a file for reading, or standard input if its name is `-`.

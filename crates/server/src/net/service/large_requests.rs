@@ -1,5 +1,5 @@
 //! Claims: the large requests that a replica has received, and not answered yet. They travel with its
-//! [pulse](crate::net::peers::pulse), and like it they only tell a peer when to wait.
+//! [pulse](crate::net::peers::heartbeat), and like it they only tell a peer when to wait.
 //!
 //! The text `9000000 1c291ca3:420 e8b7be43` has the sender's clock in microseconds, the hash of a request that has
 //! waited for 420 ms, and the hash of one that is proposed.

@@ -3,7 +3,7 @@
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::Evidence;
 use crate::explain::phrase::{names, short};
-use crate::explain::{change, execution};
+use crate::explain::{execution, membership};
 use epaxos_observe::text::count::counted;
 use epaxos_protocol::event::{Event, HeldFor};
 use epaxos_protocol::terms::command::{Payload, SCANS};
@@ -36,7 +36,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> Option<
     builder.add(format!("{at} {}.", action(event)?), ClauseLink::Replica(at));
     let question = format!("Why does {at} defer {}?", counted(count, "command"));
     // A sealed replica proposes nothing, whatever has held the commands first.
-    if change::explain(builder, at).is_some() {
+    if membership::explain(builder, at).is_some() {
         return Some(question);
     }
     let text = format!(

@@ -2,7 +2,7 @@
 //! the corrected line as advice.
 
 use crate::script::command::ScriptCommand;
-use crate::script::typed::signs::{closed_words, is_step_number, spellings};
+use crate::script::typed::tokens::{closed_words, is_step_number, spellings};
 use crate::script::words::{At, command_name};
 use epaxos_observe::network::phrases;
 use epaxos_observe::text::quoting;

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tonic::metadata::MetadataMap;
 
 use crate::net::peers::handshake::insert;
-use crate::net::service::claims::Claims;
+use crate::net::service::large_requests::Claims;
 use epaxos_protocol::terms::attributes::Dependencies;
 use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::quorum::ReplicaSet;

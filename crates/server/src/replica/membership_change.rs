@@ -7,8 +7,8 @@ use crate::net::client::CallError;
 use crate::net::client::members::{
     ANSWER_TIMEOUT, MemberState, MembersError, describe, is_dialable,
 };
-use crate::net::peers::handshake::place::resembles;
-use crate::net::service::trouble::TroubleKind;
+use crate::net::peers::handshake::membership::resembles;
+use crate::net::service::not_ready::TroubleKind;
 use crate::replica::driver::{ControlOperation, UserOperation};
 use crate::replica::handle::ReplicaHandle;
 use epaxos_observe::control::error::ControlError;

@@ -1,7 +1,7 @@
 //! Finds the words of a valid line that probably mean something else than they say.
 
 use crate::script::command::ScriptCommand;
-use crate::script::typed::signs::{closing_marks, is_invisible};
+use crate::script::typed::tokens::{closing_marks, is_invisible};
 use crate::script::words::ProposalWord;
 use epaxos_observe::text::quoting::Word;
 use epaxos_protocol::terms::command::shown;

@@ -1,7 +1,7 @@
 //! Plays a [`LateRound`]: some messages stay frozen while the rest of the cluster runs far ahead.
 
 use crate::sim::plan::{DeliveryOrder, Frozen, LateRound};
-use crate::sim::simulation::freezer::Freezer;
+use crate::sim::simulation::frozen_messages::Freezer;
 use crate::sim::simulation::{Checked, ChosenAction, Simulation, key};
 use epaxos_observe::network::filter::Filter;
 use epaxos_protocol::host::Restartable;

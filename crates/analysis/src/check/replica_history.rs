@@ -10,7 +10,7 @@ use epaxos_protocol::terms::attributes::Dependencies;
 use epaxos_protocol::terms::command::{Key, Payload};
 use epaxos_protocol::terms::epoch::Epoch;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
-use epaxos_protocol::terms::space::Rows;
+use epaxos_protocol::terms::instance_space::Rows;
 
 /// The executions of one replica.
 #[derive(Clone, Debug)]

@@ -1,8 +1,8 @@
 //! Answers a question that reaches outside the latest epoch.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
-use crate::explain::change;
-use crate::explain::cut::{beyond, inside};
+use crate::explain::epoch_end::{beyond, inside};
+use crate::explain::membership;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Answers for an instance or an observer outside the latest epoch. Returns whether it is one.
@@ -29,7 +29,7 @@ pub(super) fn explain_outside(builder: &mut AnswerBuilder<'_>, id: InstanceId) -
         (None, Some(at)) => {
             let text = format!("{at} takes no part in epoch {}.", evidence.epoch());
             builder.add(text, ClauseLink::Replica(at));
-            change::explain(builder, at);
+            membership::explain(builder, at);
         }
         (None, None) => return false,
     }

@@ -2,7 +2,7 @@
 
 use crate::explain::evidence::Evidence;
 use crate::explain::question::{About, Question};
-use crate::explain::{held, wait};
+use crate::explain::{deferred, wait};
 use epaxos_observe::metrics::series::Request;
 use epaxos_observe::view::View;
 use epaxos_observe::view::wait::WaitCause;
@@ -11,7 +11,7 @@ use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 
 /// Returns what the answer to a request waits for, or `None` if no replica leads the request.
 pub fn waits_for(view: &View, request: &RequestId) -> Option<String> {
-    let held = |at| Some((at, held::action(view.replica(at).held_back.get(request)?)?));
+    let held = |at| Some((at, deferred::action(view.replica(at).held_back.get(request)?)?));
     if let Some((at, action)) = view.ids().find_map(held) {
         let state = view.member_state(at).map(|state| format!(" is {state}, and"));
         return Some(format!("{at}{} {action}", state.unwrap_or_default()));
@@ -59,7 +59,7 @@ impl Obstacle {
             }
             (Some(event), None) => {
                 let mut open = replica.open.iter().filter(|id| id.replica == at);
-                held::first_open(evidence, at, event).or_else(|| open.next().copied())?
+                deferred::first_open(evidence, at, event).or_else(|| open.next().copied())?
             }
         };
         let is_committed = replica.instance(own)?.phase.is_committed();

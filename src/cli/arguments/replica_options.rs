@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::builder::PathBufValueParser;
 use clap::{Args, ValueEnum, ValueHint};
 
-use crate::cli::arguments::known::KnownValues;
+use crate::cli::arguments::known_values::KnownValues;
 use crate::cli::arguments::size::Size;
 use epaxos_core::script::topology;
 use epaxos_protocol::replica::{HOLD_AFTER_MAX, ReplyOn};

@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use crate::replica::requests::remembered::RequestOutcomes;
+use crate::replica::requests::outcomes::RequestOutcomes;
 use crate::replica::requests::writes::{Ceilings, DroppedNumbers};
 use crate::rules::Rules;
 use crate::terms::command::Sweep;

@@ -15,11 +15,11 @@ use crate::command::action::PlayerAction;
 use crate::command::keys::KeyContext;
 use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, TableRow, bind};
-use crate::command::offer::{Offer, Thing};
+use crate::command::offer::{ClusterPart, Offer};
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation, Severity};
 use crate::model::selection::FocusedItem;
-use crate::panes::messages::deliverables::{Deliverable, Deliverables};
+use crate::panes::deliverable::deliverables::{Deliverable, Deliverables};
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{
     clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome,
@@ -67,13 +67,13 @@ const KEYS: &[TableRow] = &[
 
 /// The list of messages and timers that the user can trigger.
 #[derive(Clone, Debug, Default)]
-pub struct MessagesPane {
+pub struct DeliverablePane {
     /// The rows and the selection.
     pub list: Deliverables,
     filter: ListFilter,
 }
 
-impl Pane for MessagesPane {
+impl Pane for DeliverablePane {
     fn keys(&self) -> &'static [TableRow] {
         KEYS
     }
@@ -161,8 +161,8 @@ impl Pane for MessagesPane {
         FocusedItem { replica, entry: None, previews: true }
     }
 
-    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
-        self.list.selected().map(|selected| Thing::Input(selected.input()))
+    fn selected_part(&self, _cx: &Context) -> Option<ClusterPart> {
+        self.list.selected().map(|selected| ClusterPart::Input(selected.input()))
     }
 
     fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
@@ -215,7 +215,7 @@ impl Pane for MessagesPane {
     }
 }
 
-impl MessagesPane {
+impl DeliverablePane {
     /// Returns a command for the selected message.
     fn change_message(
         &self,

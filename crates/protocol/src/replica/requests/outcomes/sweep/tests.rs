@@ -1,5 +1,5 @@
 use crate::replica::DurableStore;
-use crate::replica::requests::remembered::RequestOutcomes;
+use crate::replica::requests::outcomes::RequestOutcomes;
 use crate::replica::requests::writes::group;
 use crate::rules::Rules;
 use crate::store::kv::Store;

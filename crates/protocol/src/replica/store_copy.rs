@@ -8,8 +8,8 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use crate::image::DraftImage;
 use crate::replica::Replica;
-use crate::replica::draft::Parts;
-use crate::replica::pinned_list::PinnedList;
+use crate::replica::incremental_snapshot::Parts;
+use crate::replica::paged_list::PinnedList;
 use crate::terms::command::{Command, RequestId, StateMachine};
 use crate::terms::message::SnapshotContent;
 
