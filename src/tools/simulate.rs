@@ -256,7 +256,7 @@ impl SimulationSearch {
 /// Names the conditions that [`Plan::scriptable`] takes from a plan.
 fn unscriptable_conditions(plan: &Plan) -> Vec<&'static str> {
     let conditions = [
-        (plan.unattended, "replicas in server mode"),
+        (plan.server_mode, "replicas in server mode"),
         (plan.disks != DiskModel::Immediate, "late writes"),
         (plan.anonymous, "anonymous clients"),
         (plan.sweeps, "sweeps"),

@@ -18,6 +18,7 @@ mod mutations;
 mod recorded_traces;
 mod released;
 mod search;
+mod server_mode;
 mod simulation;
 mod single_acceptor;
 mod splitting;
@@ -25,7 +26,6 @@ mod steady_load;
 mod thresholds;
 mod tidy;
 mod trace;
-mod unattended;
 mod wide_area;
 
 #[path = "../support/mod.rs"]

@@ -2,7 +2,7 @@
 //!
 //! Some bugs need a large cluster. With three replicas, no validation rejects a proposal, and the first vote completes
 //! a majority. `small-fast-quorum` needs seven, since a majority of three or five is a fast quorum. Three mutations
-//! need server mode, and `unattended.rs` detects them: two break a sweep between its slices, and one applies rule D6
+//! need server mode, and `server_mode.rs` detects them: two break a sweep between its slices, and one applies rule D6
 //! among five replicas.
 //!
 //! These mutations survive the deterministic simulation:

@@ -60,7 +60,7 @@ impl Sites {
             Node::new(
                 host,
                 OpenGate::default(),
-                NodeOptions { batch, unattended: false, ..NodeOptions::default() },
+                NodeOptions { batch, server_mode: false, ..NodeOptions::default() },
             )
         };
         Self {

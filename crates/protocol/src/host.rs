@@ -228,10 +228,12 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
         }
     }
 
-    pub(crate) fn set_unattended(&mut self, is_unattended: bool) {
-        if std::mem::replace(&mut self.options.is_unattended, is_unattended) != is_unattended {
+    pub(crate) fn set_server_mode(&mut self, is_in_server_mode: bool) {
+        if std::mem::replace(&mut self.options.is_in_server_mode, is_in_server_mode)
+            != is_in_server_mode
+        {
             for replica in self.replicas_mut() {
-                replica.set_unattended(is_unattended);
+                replica.set_server_mode(is_in_server_mode);
             }
         }
     }

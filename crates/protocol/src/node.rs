@@ -79,8 +79,8 @@ pub struct Node<C, G = OpenGate> {
     pointed_out: Dependencies,
     /// Whether a joining replica may follow an epoch that names it.
     may_enter: bool,
-    /// See [`NodeOptions::unattended`].
-    may_be_unattended: bool,
+    /// See [`NodeOptions::server_mode`].
+    allows_server_mode: bool,
     /// `None` if the replica has no journal, or the disk has failed.
     outbox: Option<Outbox>,
     actions: VecDeque<Action<C>>,
@@ -123,7 +123,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             last_sweep: None,
             pointed_out: Dependencies::NONE,
             may_enter: true,
-            may_be_unattended: options.unattended,
+            allows_server_mode: options.server_mode,
             outbox,
             actions: VecDeque::new(),
             connected: ReplicaSet::default(),
@@ -239,7 +239,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     fn pass(&mut self, now: Time, passage: Passage) {
         match passage {
             Passage::Deliver(envelope) if self.takes_part() => {
-                if self.may_be_unattended {
+                if self.allows_server_mode {
                     self.shed_lost_commands(now, &envelope);
                 }
                 self.step(now, StepInput::Deliver(envelope));
@@ -274,8 +274,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Passes an input to the replica.
     fn step(&mut self, now: Time, input: StepInput) {
-        if self.may_be_unattended {
-            self.stepper.host.set_unattended(self.is_unattended());
+        if self.allows_server_mode {
+            self.stepper.host.set_server_mode(self.is_in_server_mode());
         }
         self.current = self.is_observed().then(|| (now, input.clone()));
         if let Some(key) = self.panic_key.take_if(|key| accesses(&input, key)) {
@@ -368,7 +368,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Fires the timer of the replica, which must be up.
     #[doc(hidden)]
     pub fn wake(&mut self, now: Time) {
-        if self.is_unattended() {
+        if self.is_in_server_mode() {
             self.shed_due_retries(now);
         }
         self.step(now, StepInput::Wake);
@@ -384,20 +384,20 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.step(now, StepInput::Unreachable(peers));
     }
 
-    /// Turns [`NodeOptions::unattended`] on in the middle of a run, as only a simulation can.
+    /// Turns [`NodeOptions::server_mode`] on in the middle of a run, as only a simulation can.
     #[doc(hidden)]
-    pub fn leave_unattended(&mut self) {
-        self.may_be_unattended = true;
+    pub fn enter_server_mode(&mut self) {
+        self.allows_server_mode = true;
     }
 
-    /// Returns whether the replica is unattended now.
+    /// Returns whether the replica is in server mode now.
     #[doc(hidden)]
-    pub fn is_unattended(&self) -> bool {
+    pub fn is_in_server_mode(&self) -> bool {
         let rules = &self.host().options().rules.node;
-        self.may_be_unattended && (rules.is_unattended)(self.gate.is_paused())
+        self.allows_server_mode && (rules.is_in_server_mode)(self.gate.is_paused())
     }
 
-    /// Tells an unattended replica which peers work, but have large messages in transit. It then starts
+    /// Tells a replica in server mode which peers work, but have large messages in transit. It then starts
     /// fewer recoveries and fetches, so a wrong report costs only time.
     #[doc(hidden)]
     pub fn set_congested(&mut self, peers: ReplicaSet) {

@@ -139,7 +139,7 @@ pub enum Output {
     Reply(Reply),
     /// Publish an event to the subscribers.
     Observe(Box<Event>),
-    /// Count that a rule of unattended replicas has made a difference.
+    /// Count that a rule of replicas in server mode has made a difference.
     Deviate(Deviation),
 }
 
@@ -376,8 +376,8 @@ impl<M: StateMachine> Replica<M> {
         self.options.observed = observed;
     }
 
-    pub(crate) fn set_unattended(&mut self, is_unattended: bool) {
-        self.options.is_unattended = is_unattended;
+    pub(crate) fn set_server_mode(&mut self, is_in_server_mode: bool) {
+        self.options.is_in_server_mode = is_in_server_mode;
     }
 
     /// Replaces the rules and the thresholds.

@@ -53,7 +53,7 @@ impl SearchReport {
         for (name, count) in rows(&self.coverage) {
             writeln!(text, "{name:<24}{count:>14}").expect("infallible");
         }
-        let unused = self.coverage.unattended_rules().filter(|(_, count)| *count == 0);
+        let unused = self.coverage.server_mode_rules().filter(|(_, count)| *count == 0);
         let missing = self.coverage.missing().map(Rule::name);
         let missing: Vec<_> = missing.chain(unused.map(|(name, _)| name)).collect();
         if !missing.is_empty() {
@@ -124,8 +124,11 @@ fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
         ("withheld changes", coverage.withheld.len() as u64),
         ("longest settling, ms", coverage.longest_settling_us / 1000),
     ];
-    let named =
-        coverage.counts().chain(derived).chain(coverage.modes()).chain(coverage.unattended_rules());
+    let named = coverage
+        .counts()
+        .chain(derived)
+        .chain(coverage.modes())
+        .chain(coverage.server_mode_rules());
     let mut rows: Vec<_> = named.map(|(name, count)| (name.to_owned(), count)).collect();
     // The rules belong to the recoveries.
     let after_recoveries = Counter::Recovered as usize + 1;

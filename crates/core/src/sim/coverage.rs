@@ -119,8 +119,8 @@ impl Coverage {
         self.modes.named_runs()
     }
 
-    /// Returns how often each rule of unattended replicas has made a difference, with its name.
-    pub fn unattended_rules(&self) -> impl Iterator<Item = (&'static str, u64)> {
+    /// Returns how often each rule of replicas in server mode has made a difference, with its name.
+    pub fn server_mode_rules(&self) -> impl Iterator<Item = (&'static str, u64)> {
         self.modes.named_rules()
     }
 

@@ -1,18 +1,18 @@
-//! Counts the runs of each mode, and how often the rules of unattended replicas have made a difference.
+//! Counts the runs of each mode, and how often the rules of replicas in server mode have made a difference.
 
 use strum::{EnumCount, IntoStaticStr, VariantArray};
 
 use epaxos_protocol::replica::Deviation;
 
-/// Which replicas are unattended during the random faults of a run.
+/// Which replicas are in server mode during the random faults of a run. The JSON of `sim` has these names.
 #[derive(EnumCount, VariantArray, IntoStaticStr, Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Mode {
     /// None, as in the monitor and in scripts.
     #[strum(serialize = "runs attended")]
-    Attended,
+    Scripted,
     /// All, from their first step.
     #[strum(serialize = "runs unattended")]
-    Unattended,
+    Server,
     /// All that are not paused. Pauses begin and end at random.
     #[strum(serialize = "runs that switch modes")]
     Switching,

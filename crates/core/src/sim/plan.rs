@@ -44,8 +44,8 @@ pub struct Plan {
     pub seed: u64,
     /// The configuration of the cluster.
     pub config: ClusterConfig,
-    /// Whether replicas are unattended, as servers are. The seed selects which, and when.
-    pub unattended: bool,
+    /// Whether replicas are in server mode, as servers are. The seed selects which, and when.
+    pub server_mode: bool,
     /// Whether some faults may stay while a majority must serve. The seed selects if they do, and which.
     pub lasting: bool,
     /// The number of keys.
@@ -174,11 +174,11 @@ impl Plan {
         if seed % 4 == 1 { plan.for_servers(&mut rng) } else { plan }
     }
 
-    /// Leaves replicas unattended for half of the seeds.
+    /// Puts replicas into server mode for half of the seeds.
     fn in_random_mode(mut self) -> Self {
         let mut rng = Rng::with_seed(self.seed ^ MODE);
-        self.unattended = rng.bool();
-        let has_lag = self.unattended && self.rounds.is_empty() && rng.u8(..4) == 0;
+        self.server_mode = rng.bool();
+        let has_lag = self.server_mode && self.rounds.is_empty() && rng.u8(..4) == 0;
         if has_lag { self.with_overlapping_lag(&mut rng) } else { self }
     }
 
@@ -234,14 +234,14 @@ impl Plan {
     }
 
     /// Returns the plan without the conditions that a script cannot cause: lost writes, anonymous
-    /// clients, sweeps, and unattended replicas.
+    /// clients, sweeps, and replicas in server mode.
     #[must_use]
     pub fn scriptable(self) -> Self {
         Self {
             disks: DiskModel::Immediate,
             anonymous: false,
             sweeps: false,
-            unattended: false,
+            server_mode: false,
             ..self
         }
     }
@@ -335,7 +335,7 @@ impl Plan {
             suspicions: 0,
             steady_load: false,
             sweeps: false,
-            unattended: false,
+            server_mode: false,
             lasting: true,
             transactions: false,
             changes: 0,

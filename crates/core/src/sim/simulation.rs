@@ -53,7 +53,7 @@ use crate::sim::simulation::frozen_messages::Freezer;
 use crate::sim::simulation::in_flight::Flights;
 use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
 use crate::sim::simulation::member_lists::Changes;
-use crate::sim::simulation::server_mode::Attendance;
+use crate::sim::simulation::server_mode::ServerMode;
 use epaxos_analysis::check::Checker;
 use epaxos_observe::control::cluster::{ProposedOperation, Proposer};
 use epaxos_protocol::event::Rule;
@@ -124,7 +124,7 @@ struct Simulation<'a> {
     is_wanted: &'a dyn Fn() -> bool,
     rng: Rng,
     machines: Vec<Machine>,
-    attendance: Attendance,
+    server_mode: ServerMode,
     habits: Habits,
     /// The random numbers for the habits.
     surroundings: Rng,
@@ -246,19 +246,19 @@ impl<'a> Simulation<'a> {
         let mut surroundings = Rng::with_seed(plan.seed.rotate_left(32));
         let habits =
             if options.journaled { Habits::random(&mut surroundings) } else { Habits::SCRIPTED };
-        let attendance = Attendance::of(plan);
+        let server_mode = ServerMode::of(plan);
         let mut coverage = Coverage::default();
         coverage[Counter::Schedules] = 1;
-        coverage.modes.runs[attendance.mode as usize] = 1;
+        coverage.modes.runs[server_mode.mode as usize] = 1;
         Self {
             plan,
             is_wanted: &|| true,
             // A different sequence from the one that created the plan.
             rng: Rng::with_seed(!plan.seed),
             machines: ReplicaId::all(config.replicas())
-                .map(|id| Machine::planned(plan, habits, &attendance, id))
+                .map(|id| Machine::planned(plan, habits, &server_mode, id))
                 .collect(),
-            attendance,
+            server_mode,
             habits,
             surroundings,
             clocks: [Time::default(); REPLICAS_MAX],
@@ -485,7 +485,7 @@ impl<'a> Simulation<'a> {
         for ProposedOperation { operation, request } in proposals {
             let is_anonymous = self.plan.anonymous || matches!(operation, Operation::Sweep(_));
             let id = request.or_else(|| (!is_anonymous).then(|| self.proposer.next_request()));
-            let has_left = !self.after_faults && self.attendance.departs();
+            let has_left = !self.after_faults && self.server_mode.departs();
             let ticket = Ticket { number: self.tickets, has_left };
             self.tickets += 1;
             let is_bound = !is_independent && !requests.is_empty();

@@ -29,7 +29,7 @@
 //! To show its coverage, the search must also reach fast and slow commits, a recovered command, a no-op, and each
 //! applicable recovery rule.
 
-mod unattended;
+mod server_mode;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -69,7 +69,7 @@ struct SmallCluster {
     prelude: fn(&Self, &mut State),
     /// The recovery rules that were applied.
     rules: Mutex<BTreeSet<Rule>>,
-    /// The rules of unattended replicas that have made a difference.
+    /// The rules of replicas in server mode that have made a difference.
     deviations: Mutex<BTreeSet<Deviation>>,
 }
 

@@ -36,6 +36,6 @@ pub enum NodeReport {
     /// The node does not send this message, because the other replicas reject it or it would only disturb them. Or
     /// the message reports an epoch that the replica may not enter yet.
     Lost(Envelope),
-    /// A rule of unattended replicas has made a difference.
+    /// A rule of replicas in server mode has made a difference.
     Deviated(Deviation),
 }

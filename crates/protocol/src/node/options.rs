@@ -17,7 +17,7 @@ pub struct NodeOptions {
     pub panic_key: Option<Key>,
     /// Whether the replica follows the rules of a server while its gate is not paused. Only a program that must
     /// repeat the steps of a script or a recording turns this off.
-    pub unattended: bool,
+    pub server_mode: bool,
     /// Whether the node proposes the sweeps that free the deduplication records of deleted keys.
     pub proposes_sweeps: bool,
     /// Whether the program spreads the work of a large sweep over time, with `Node::continue_sweep`. Otherwise
@@ -32,7 +32,7 @@ impl Default for NodeOptions {
             first_message: 0,
             first_request: 0,
             panic_key: None,
-            unattended: true,
+            server_mode: true,
             proposes_sweeps: true,
             paces_sweeps: false,
         }

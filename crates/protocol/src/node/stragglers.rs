@@ -1,4 +1,4 @@
-//! Both sides of a takeover from a slow leader, for an unattended replica.
+//! Both sides of a takeover from a slow leader, for a replica in server mode.
 
 use crate::node::{Action, MessageGate, Node, NodeReport, Requester};
 use crate::replica::Deviation;
@@ -27,7 +27,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         };
         let is_own = instance.replica == self.id()
             && envelope.epoch == self.host().durable().membership().number();
-        if !is_own || !self.is_unattended() {
+        if !is_own || !self.is_in_server_mode() {
             return;
         }
         let instances = &self.host().durable().instances;

@@ -86,7 +86,7 @@ impl<M: StateMachine> Replica<M> {
                 continue;
             }
             if !lost && self.is_congested(row) && self.fetches.is_expected(now, row) {
-                // With an open request, an attended replica might not ask again either.
+                // With an open request, a replica outside server mode might not ask again either.
                 if !self.fetches.is_open(row) {
                     out.push(Output::Deviate(Deviation::SkippedFetch));
                 }

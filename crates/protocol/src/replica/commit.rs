@@ -152,7 +152,7 @@ impl<M: StateMachine> Replica<M> {
                 CommandResult { outcome, repeated, latency }
             };
             let results: SmallVec<[_; 1]> = payload.commands().iter().map(apply).collect();
-            if !self.options.is_unattended {
+            if !self.options.is_in_server_mode {
                 self.store.finish_sweep();
             }
             self.emit(out, || {

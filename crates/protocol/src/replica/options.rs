@@ -148,7 +148,7 @@ pub struct Options {
     /// large sweep to [`Node::continue_sweep`](crate::node::Node::continue_sweep).
     #[doc(hidden)]
     #[serde(skip)]
-    pub is_unattended: bool,
+    pub is_in_server_mode: bool,
     /// The rules of the protocol.
     #[serde(skip, default = "Rules::standard")]
     pub rules: &'static Rules,
@@ -219,7 +219,7 @@ impl Options {
             thresholds: Thresholds::default(),
             observed: true,
             journaled: false,
-            is_unattended: false,
+            is_in_server_mode: false,
             rules: &Rules::STANDARD,
         }
     }

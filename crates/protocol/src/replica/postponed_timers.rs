@@ -48,7 +48,7 @@ impl<M: StateMachine> Replica<M> {
 
     /// Whether a peer works, and large messages between it and this replica are still in transit.
     pub(super) fn is_congested(&self, peer: ReplicaId) -> bool {
-        self.options.is_unattended
+        self.options.is_in_server_mode
             && self.peers.congested.without(self.unreachable()).contains(peer)
     }
 
@@ -171,10 +171,10 @@ mod tests {
     }
 
     #[test]
-    fn only_an_unattended_replica_waits_for_a_congested_leader_and_only_for_a_minute() {
-        for (is_unattended, seconds) in [(false, 3..=6), (true, 63..=66)] {
+    fn only_a_server_waits_for_a_congested_leader_and_only_for_a_minute() {
+        for (is_in_server_mode, seconds) in [(false, 3..=6), (true, 63..=66)] {
             let mut replica = replica();
-            replica.set_unattended(is_unattended);
+            replica.set_server_mode(is_in_server_mode);
             replica.set_congested(replica.others());
             assert!(
                 recovered_by(replica, 1, false).is_some_and(|second| seconds.contains(&second))
@@ -185,7 +185,7 @@ mod tests {
     #[test]
     fn an_uncongested_majority_does_not_wait_for_a_congested_leader() {
         let mut replica = replica();
-        replica.set_unattended(true);
+        replica.set_server_mode(true);
         replica.set_congested(ReplicaId(1).into());
         assert!(recovered_by(replica, 1, false).is_some_and(|second| (3..=6).contains(&second)));
     }
@@ -194,7 +194,7 @@ mod tests {
     fn validation_restarted(congested: ReplicaSet, round: u32) -> Option<u32> {
         let mut replica = replica();
         let mut out = Vec::new();
-        replica.set_unattended(true);
+        replica.set_server_mode(true);
         replica.set_congested(congested);
         let id = InstanceId::new(ReplicaId(1), 0);
         let proposal =

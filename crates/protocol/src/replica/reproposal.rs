@@ -41,7 +41,7 @@ impl<M: StateMachine> Replica<M> {
     /// Counts a lost instance. Returns when to propose its commands, unless that is now.
     fn count_loss(&mut self, now: Time, id: InstanceId) -> Option<Time> {
         // A sealed replica proposes nothing before the next epoch anyway.
-        if !self.options.is_unattended || self.is_sealed() {
+        if !self.options.is_in_server_mode || self.is_sealed() {
             return None;
         }
         let losses = self.losses.count(id.slot, self.durable.next_slot);
@@ -100,9 +100,9 @@ mod tests {
     }
 
     impl Leader {
-        fn new(is_unattended: bool, puts: u64) -> Self {
+        fn new(is_in_server_mode: bool, puts: u64) -> Self {
             let mut replica = Replica::new(Options::textbook(ReplicaId(0), 5), Store::default());
-            replica.set_unattended(is_unattended);
+            replica.set_server_mode(is_in_server_mode);
             let mut leader = Self { replica, now: Time(1) };
             for number in 0..puts {
                 let request = RequestId::named("ann", number);
@@ -151,8 +151,8 @@ mod tests {
 
     #[test]
     fn the_backoff_grows_from_instance_to_instance_in_server_mode() {
-        let waits = |is_unattended| {
-            let mut leader = Leader::new(is_unattended, 1);
+        let waits = |is_in_server_mode| {
+            let mut leader = Leader::new(is_in_server_mode, 1);
             [(); 8].map(|()| leader.lose_last())
         };
         assert_eq!(waits(true), [0, 300, 600, 1200, 2400, 4800, 5000, 5000]);

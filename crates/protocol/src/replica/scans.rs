@@ -35,8 +35,9 @@ impl<M: StateMachine> Replica<M> {
         self.store.requests.remembered().unmarked()
     }
 
-    /// Returns whether an executed sweep has work left. Only an [unattended](crate::replica::Options::is_unattended)
-    /// replica leaves any. Until then, the sizes and the generation of its records may be earlier ones.
+    /// Returns whether an executed sweep has work left. Only a replica in
+    /// [server mode](crate::replica::Options::is_in_server_mode) leaves any. Until then, the sizes and the generation of
+    /// its records may be earlier ones.
     #[doc(hidden)]
     pub fn is_sweeping(&self) -> bool {
         self.store.requests.remembered().is_sweeping()

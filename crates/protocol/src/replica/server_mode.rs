@@ -1,4 +1,4 @@
-//! The rules that only a replica in server mode ([unattended](crate::replica::Options::is_unattended)) follows.
+//! The rules that only a replica in [server mode](crate::replica::Options::is_in_server_mode) follows.
 //!
 //! Deterministic simulation counts these steps, to show that it tests each rule. Three rules concern recoveries:
 //!
@@ -15,7 +15,7 @@
 
 use strum::{EnumCount, IntoStaticStr, VariantArray};
 
-/// A rule that only an unattended replica follows. Its name is that of its counter.
+/// A rule that only a replica in server mode follows. Its name is that of its counter.
 #[derive(
     EnumCount, VariantArray, IntoStaticStr, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord,
 )]

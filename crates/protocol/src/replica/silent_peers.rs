@@ -66,7 +66,7 @@ impl<M: StateMachine> Replica<M> {
     /// the leader would propose its commands again to the same replicas, and lose them again, for ever.
     pub(super) fn yield_attempt(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
         let is_leading = || self.attempts.ballot(id).is_some_and(Ballot::is_initial);
-        if self.options.is_unattended && is_leading() && self.mark_silent(now, id, out) {
+        if self.options.is_in_server_mode && is_leading() && self.mark_silent(now, id, out) {
             out.push(Output::Deviate(Deviation::MarkedSilent));
         }
         self.attempts.end(id);
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unattended_leader_that_loses_an_instance_asks_another_replica_next() {
+    fn a_leader_in_server_mode_that_loses_an_instance_asks_another_replica_next() {
         let instance = InstanceId::new(ReplicaId(0), 0);
         let from = ReplicaId(2);
         let ballot = Ballot { round: 1, replica: from };
@@ -142,10 +142,10 @@ mod tests {
             decision.clone(),
         ];
         for takeover in takeovers {
-            for (is_unattended, expected) in [(false, [1, 1]), (true, [1, 2])] {
+            for (is_in_server_mode, expected) in [(false, [1, 1]), (true, [1, 2])] {
                 let mut replica =
                     Replica::new(Options::textbook(instance.replica, 3), Store::default());
-                replica.set_unattended(is_unattended);
+                replica.set_server_mode(is_in_server_mode);
                 let operation = Operation::put("x", "1");
                 let command = Command { request: RequestId::named("ann", 1), operation };
                 let mut out = Vec::new();

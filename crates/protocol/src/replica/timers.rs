@@ -83,7 +83,7 @@ impl<M: StateMachine> Replica<M> {
             {
                 // Only a validation depends on one quorum. In the other stages, a new ballot would only end the
                 // recoveries of replicas that could finish.
-                if self.options.is_unattended && !matches!(stage, Stage::Validating(_)) {
+                if self.options.is_in_server_mode && !matches!(stage, Stage::Validating(_)) {
                     out.push(Output::Deviate(Deviation::KeptBallot));
                 } else if self.awaits_congested(id, resends) {
                     out.push(Output::Deviate(Deviation::ProlongedValidation));

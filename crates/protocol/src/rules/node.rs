@@ -23,8 +23,8 @@ pub struct NodeRules {
     pub split_keeps_order: bool,
     /// A duplicate has the next unused copy number.
     pub next_copy: fn(last: u32) -> u32,
-    /// A replica in its own process is [unattended](crate::replica::Options::is_unattended), unless it is paused.
-    pub is_unattended: fn(is_paused: bool) -> bool,
+    /// A replica in its own process is in [server mode](crate::replica::Options::is_in_server_mode), unless it is paused.
+    pub is_in_server_mode: fn(is_paused: bool) -> bool,
     /// A replica makes its peers recover an instance from which it withholds.
     pub points_out_withheld: bool,
 }
@@ -39,7 +39,7 @@ impl NodeRules {
         keeps_batches: true,
         split_keeps_order: true,
         next_copy: |last| last + 1,
-        is_unattended: |is_paused| !is_paused,
+        is_in_server_mode: |is_paused| !is_paused,
         points_out_withheld: true,
     };
 

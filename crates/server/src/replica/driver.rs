@@ -76,8 +76,8 @@ pub(crate) struct DriverConfig {
     pub links: Vec<Option<PeerLink>>,
     /// The initial network conditions.
     pub conditions: NetworkConditions,
-    /// See [`NodeOptions::unattended`].
-    pub unattended: bool,
+    /// See [`NodeOptions::server_mode`].
+    pub server_mode: bool,
     /// The clock of the replica.
     pub clock: Clock,
     /// The number of the first anonymous request.
@@ -166,7 +166,7 @@ impl Driver {
             batch: if config.batch { BatchLimits::SERVER } else { BatchLimits::NONE },
             first_request: config.first_number,
             panic_key: config.panic_key,
-            unattended: config.unattended,
+            server_mode: config.server_mode,
             paces_sweeps: true,
             ..NodeOptions::default()
         };

@@ -273,7 +273,7 @@ mod tests {
             link.map(|(link, _)| link)
         };
         let driver = Driver::new(DriverConfig {
-            unattended: false,
+            server_mode: false,
             options: Options::new(id, 3),
             batch: false,
             queue: incoming,

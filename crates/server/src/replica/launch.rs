@@ -256,7 +256,7 @@ impl ClusterContext {
             queue: incoming,
             links: Vec::new(),
             conditions: self.conditions.clone(),
-            unattended: self.distance == Distance::Network,
+            server_mode: self.distance == Distance::Network,
             clock: self.clock.clone(),
             // Anonymous requests need new numbers after a process restart. If the state does not
             // survive the process, a constant makes runs reproducible.

@@ -277,7 +277,7 @@ fn long_a_list_at_a_slow_replica_costs_at_most_two_seconds_more_than_a_freeze() 
 #[test]
 #[ignore = "long"]
 fn long_without_the_early_takeover_the_majority_waits_for_its_recovery_timer() {
-    let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
+    let node = NodeRules { is_in_server_mode: |_| false, ..NodeRules::STANDARD };
     let rules = Box::leak(Rules { name: "no-flow-control", node, ..Rules::STANDARD }.into());
     for (rules, delays) in [(&Rules::STANDARD, 1500..1700), (&*rules, 3000..6000)] {
         play(ClusterOptions { rules, ..default_options(3) }, async |scene| {

@@ -233,7 +233,7 @@ fn long_replicas_that_are_all_overloaded_stay_ready_and_keep_their_goodput() {
 #[should_panic(expected = "the goodput is 0 %")]
 #[ignore = "long"]
 fn long_without_flow_control_the_goodput_collapses() {
-    let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
+    let node = NodeRules { is_in_server_mode: |_| false, ..NodeRules::STANDARD };
     let rules = Box::leak(Rules { name: "no-flow-control", node, ..Rules::STANDARD }.into());
     Links.play(ClusterOptions { rules, ..default_options(3) }, offer_twice_the_capacity);
 }

@@ -41,7 +41,7 @@ pub const SPLIT_REORDERS: Rules =
 
 /// A recovery without a quorum starts again and again, in ever higher ballots.
 pub const RESTLESS_RECOVERY: Rules =
-    of_node("restless-recovery", NodeRules { is_unattended: |_| false, ..STANDARD.node });
+    of_node("restless-recovery", NodeRules { is_in_server_mode: |_| false, ..STANDARD.node });
 
 /// The gate gives a duplicate the name of its original.
 pub const SAME_NAME: Rules =

@@ -58,7 +58,7 @@ impl Simulation<'_> {
         for id in faults.majority.iter().filter(|id| !self.is_up(*id)).collect::<Vec<_>>() {
             self.restart(id)?;
         }
-        // A script cannot repeat the steps of unattended replicas.
+        // A script cannot repeat the steps of replicas in server mode.
         let script = self.script.take();
         let served = self.serve_despite(&faults).and_then(|()| self.heal(&faults));
         self.script = script;
@@ -137,7 +137,7 @@ impl Simulation<'_> {
             reached(*id).iter().filter(|peer| !faults.is_cut(*peer, *id)).count() > all.len() / 2
         };
         for id in up.iter() {
-            self.machines[id.index()].leave_unattended();
+            self.machines[id.index()].enter_server_mode();
             let mut failed = all.without(reached(id));
             if failed.len() <= all.len() / 2 {
                 // The pulses of the reached peers vouch for those that serve through other links.
@@ -227,7 +227,7 @@ mod tests {
             (None, 1, [0; 3])
         );
 
-        let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
+        let node = NodeRules { is_in_server_mode: |_| false, ..NodeRules::STANDARD };
         plan.config.options.rules = Box::leak(Rules { node, ..Rules::STANDARD }.into());
         let finding = check_random_run(&plan).finding.unwrap();
         assert!(finding.sentence.contains(" does not answer"), "{finding:?}");

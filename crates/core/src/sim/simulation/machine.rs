@@ -6,7 +6,7 @@ use fastrand::Rng;
 
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::simulation::disks::Disk;
-use crate::sim::simulation::server_mode::Attendance;
+use crate::sim::simulation::server_mode::ServerMode;
 use epaxos_observe::control::node_gate::NodeGate;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::host::Restartable;
@@ -97,7 +97,7 @@ pub(super) struct Machine {
     pub answerable: Vec<Command>,
     /// The number of keys that the replica knew after its last step.
     pub known_keys: usize,
-    /// Whether its process leaves the replica unattended.
+    /// Whether its process puts the replica into server mode.
     is_server: bool,
 }
 
@@ -106,7 +106,7 @@ impl Machine {
     pub(crate) fn planned(
         plan: &Plan,
         habits: Habits,
-        attendance: &Attendance,
+        server_mode: &ServerMode,
         id: ReplicaId,
     ) -> Self {
         let journaled = plan.disks != DiskModel::Immediate;
@@ -114,8 +114,8 @@ impl Machine {
         let host = Restartable::new(options);
         let options = node_options(plan, habits);
         let mut machine = Self::new(host, options, plan.unwatched.contains(id));
-        if attendance.from_start.contains(id) {
-            machine.leave_unattended();
+        if server_mode.from_start.contains(id) {
+            machine.enter_server_mode();
         }
         machine
     }
@@ -133,11 +133,11 @@ impl Machine {
         Self { node, unwatched, disk, at_gate, open, answerable, known_keys: 0, is_server: false }
     }
 
-    /// Leaves the replica unattended, also in its later processes.
-    pub(crate) fn leave_unattended(&mut self) {
+    /// Puts the replica into server mode, also in its later processes.
+    pub(crate) fn enter_server_mode(&mut self) {
         self.is_server = true;
-        self.node.leave_unattended();
-        self.unwatched.iter_mut().for_each(SimulatedNode::leave_unattended);
+        self.node.enter_server_mode();
+        self.unwatched.iter_mut().for_each(SimulatedNode::enter_server_mode);
     }
 
     /// Replaces the process by one whose replica is down, with the state on the disk.
@@ -146,7 +146,7 @@ impl Machine {
         let host = disk.crash();
         let mut new = Self::new(host, options, self.unwatched.is_some());
         if self.is_server {
-            new.leave_unattended();
+            new.enter_server_mode();
         }
         *self = Self { disk: Some(disk), ..new };
     }
@@ -216,11 +216,11 @@ impl Machine {
     }
 }
 
-/// Returns the options of a first process. The run decides when it is unattended, and when it continues a sweep.
+/// Returns the options of a first process. The run decides when it is in server mode, and when it continues a sweep.
 pub(super) fn node_options(plan: &Plan, habits: Habits) -> NodeOptions {
     NodeOptions {
         batch: habits.batch,
-        unattended: false,
+        server_mode: false,
         proposes_sweeps: plan.sweeps,
         paces_sweeps: true,
         ..NodeOptions::default()

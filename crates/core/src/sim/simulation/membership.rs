@@ -108,7 +108,7 @@ impl Simulation<'_> {
         self.write_command(format_args!("wipe {id}"));
         let (now, incarnation) = (self.set_clock(id, self.now), self.fresh());
         if id.index() == self.machines.len() {
-            self.machines.push(Machine::planned(self.plan, self.habits, &self.attendance, id));
+            self.machines.push(Machine::planned(self.plan, self.habits, &self.server_mode, id));
         } else {
             self.coverage[Counter::Wipes] += 1;
         }

@@ -1,4 +1,4 @@
-//! What the process of an unattended replica does besides the steps of the protocol.
+//! What the process of a replica in server mode does besides the steps of the protocol.
 //!
 //! A server decides by its clock and its links when it does a slice, and who is congested or a straggler. The
 //! simulator decides at random, since no such decision may cost safety.
@@ -6,7 +6,7 @@
 use crate::sim::modes::{DuringSweep, Mode};
 use crate::sim::plan::choice::one_of;
 use crate::sim::simulation::machine::SimulatedNode;
-use crate::sim::simulation::server_mode::Attendance;
+use crate::sim::simulation::server_mode::ServerMode;
 use crate::sim::simulation::{Checked, Simulation};
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_protocol::event::Event;
@@ -19,23 +19,23 @@ use epaxos_protocol::terms::message::{Envelope, Message};
 impl Simulation<'_> {
     /// Lets the process of a replica act after a random action.
     pub(super) fn act_as_process(&mut self, id: ReplicaId) -> Checked {
-        let Attendance { pauses, congestion, takeovers, .. } = self.attendance;
-        if self.attendance.happens(pauses) {
+        let ServerMode { pauses, congestion, takeovers, .. } = self.server_mode;
+        if self.server_mode.happens(pauses) {
             let old = self.machines[id.index()].node.gate().conditions();
             self.set_conditions(id, &NetworkConditions { paused: !old.paused, ..old.clone() })?;
         }
-        if !self.machines[id.index()].node.is_unattended() {
+        if !self.machines[id.index()].node.is_in_server_mode() {
             return Ok(());
         }
-        if self.attendance.happens(congestion) {
-            let chance = one_of(&mut self.attendance.rng, [0, 50, 100]);
+        if self.server_mode.happens(congestion) {
+            let chance = one_of(&mut self.server_mode.rng, [0, 50, 100]);
             let peers = id.successors(self.replica_count());
-            let peers = peers.filter(|_| self.attendance.happens(chance)).collect();
+            let peers = peers.filter(|_| self.server_mode.happens(chance)).collect();
             self.call(id, |node| node.set_congested(peers))?;
         }
-        if self.attendance.happens(takeovers) {
+        if self.server_mode.happens(takeovers) {
             let blockers = self.host(id).replica().map(Replica::blockers).unwrap_or_default();
-            if let Some((instance, _)) = self.attendance.rng.choice(blockers) {
+            if let Some((instance, _)) = self.server_mode.rng.choice(blockers) {
                 let now = self.set_clock(id, self.now);
                 self.call(id, |node| node.hurry_recovery(now, instance))?;
             }
@@ -46,7 +46,7 @@ impl Simulation<'_> {
     /// Lets a message that has just arrived pass a pause, as a person does who steps through a run.
     pub(super) fn step_through_pause(&mut self, to: ReplicaId, message: MessageId) -> Checked {
         let is_paused = self.machines[to.index()].node.gate().is_paused();
-        if self.attendance.mode == Mode::Switching && is_paused {
+        if self.server_mode.mode == Mode::Switching && is_paused {
             self.advance(to)?;
             self.call(to, |node| node.gate_mut().deliver(message))?.expect("the gate holds it");
         }
@@ -55,15 +55,15 @@ impl Simulation<'_> {
 
     /// In a run that mixes the modes, upgrades half of the replicas that restart.
     pub(super) fn upgrade(&mut self, id: ReplicaId) {
-        if self.attendance.mode == Mode::Mixed && self.attendance.rng.bool() {
-            self.machines[id.index()].leave_unattended();
+        if self.server_mode.mode == Mode::Mixed && self.server_mode.rng.bool() {
+            self.machines[id.index()].enter_server_mode();
         }
     }
 
     /// Does any number of slices of an open sweep, also none.
     pub(super) fn continue_sweep(&mut self, id: ReplicaId) -> Checked {
-        let chance = self.attendance.slices[id.index()];
-        while self.machines[id.index()].node.is_sweeping() && self.attendance.happens(chance) {
+        let chance = self.server_mode.slices[id.index()];
+        while self.machines[id.index()].node.is_sweeping() && self.server_mode.happens(chance) {
             self.count_during_sweep(DuringSweep::Slice);
             self.call(id, SimulatedNode::continue_sweep)?;
         }

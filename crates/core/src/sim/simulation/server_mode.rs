@@ -1,9 +1,9 @@
-//! Which replicas of a run are in server mode (`unattended`), and the habits of their processes.
+//! Which replicas of a run are in server mode, and the habits of their processes.
 //!
 //! | mode | share of the seeds | replicas in server mode |
 //! |---|---|---|
-//! | attended | 1/2 | none, as in the monitor and in scripts |
-//! | unattended | 1/4 | all, from their first step |
+//! | scripted | 1/2 | none, as in the monitor and in scripts |
+//! | server | 1/4 | all, from their first step |
 //! | switching | 1/8 | all that are not paused; pauses begin and end at random |
 //! | mixed | 1/8 | some, and others after their restart, as in a rolling upgrade |
 //!
@@ -25,11 +25,11 @@ use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// The mode of a run. All chances are percentages.
 #[derive(Debug)]
-pub(super) struct Attendance {
+pub(super) struct ServerMode {
     pub mode: Mode,
     /// Random numbers of its own, so that the mode changes a run only through the steps of the replicas.
     pub rng: Rng,
-    /// The replicas that are unattended from their first step.
+    /// The replicas that are in server mode from their first step.
     pub from_start: ReplicaSet,
     /// For each replica, the chance of one more slice before its next step.
     pub slices: [u8; REPLICAS_MAX],
@@ -43,18 +43,18 @@ pub(super) struct Attendance {
     departures: u8,
 }
 
-impl Attendance {
+impl ServerMode {
     pub(crate) fn of(plan: &Plan) -> Self {
-        let mut rng = Rng::with_seed(plan.seed ^ ATTENDANCE);
-        let is_unattended = plan.unattended;
-        let mode = if is_unattended {
-            one_of(&mut rng, [Mode::Unattended, Mode::Unattended, Mode::Switching, Mode::Mixed])
+        let mut rng = Rng::with_seed(plan.seed ^ SERVER_MODE);
+        let is_in_server_mode = plan.server_mode;
+        let mode = if is_in_server_mode {
+            one_of(&mut rng, [Mode::Server, Mode::Server, Mode::Switching, Mode::Mixed])
         } else {
-            Mode::Attended
+            Mode::Scripted
         };
         let from_start = match mode {
-            Mode::Attended => ReplicaSet::NONE,
-            Mode::Unattended | Mode::Switching => ReplicaSet::all(REPLICAS_MAX),
+            Mode::Scripted => ReplicaSet::NONE,
+            Mode::Server | Mode::Switching => ReplicaSet::all(REPLICAS_MAX),
             Mode::Mixed => random_mix(&mut rng, plan.config.replicas()),
         };
         let mut chance = |applies: bool, values| if applies { one_of(&mut rng, values) } else { 0 };
@@ -63,9 +63,9 @@ impl Attendance {
             from_start,
             slices: [(); REPLICAS_MAX].map(|()| chance(true, [0, 5, 30, 80])),
             pauses: chance(mode == Mode::Switching, [2, 5, 10, 30]),
-            congestion: chance(is_unattended, [0, 0, 5, 20]),
-            takeovers: chance(is_unattended, [0, 0, 2, 10]),
-            departures: chance(is_unattended, [0, 0, 0, 50]),
+            congestion: chance(is_in_server_mode, [0, 0, 5, 20]),
+            takeovers: chance(is_in_server_mode, [0, 0, 2, 10]),
+            departures: chance(is_in_server_mode, [0, 0, 0, 50]),
             rng,
         }
     }
@@ -89,5 +89,5 @@ fn random_mix(rng: &mut Rng, founders: usize) -> ReplicaSet {
     mix
 }
 
-/// Makes the random numbers of [`Attendance`] differ from all others.
-const ATTENDANCE: u64 = 0x6174_7465_6e64_6564;
+/// Makes the random numbers of [`ServerMode`] differ from all others.
+const SERVER_MODE: u64 = 0x6174_7465_6e64_6564;

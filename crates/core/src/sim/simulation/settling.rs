@@ -208,7 +208,7 @@ impl Simulation<'_> {
     fn is_left_to_others(&self, id: ReplicaId, timer: Timer) -> bool {
         let Durable { instances, installed, membership, executed_by, .. } = self.host(id).durable();
         let may_hide_conflict = self.plan.config.options.rules.may_hide_conflict;
-        let follows_d6 = membership.is_some() || self.host(id).options().is_unattended;
+        let follows_d6 = membership.is_some() || self.host(id).options().is_in_server_mode;
         timer.kind == TimerKind::Recover
             && (!follows_d6 || could_hide_conflict(id, timer.instance, executed_by.len()))
             && *installed != Dependencies::NONE

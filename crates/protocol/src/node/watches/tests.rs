@@ -38,7 +38,7 @@ impl Cluster {
         let node = |id| {
             let options =
                 Options { retention, journaled: true, observed: false, ..Options::textbook(id, 3) };
-            let batching = NodeOptions { batch, unattended: false, ..NodeOptions::default() };
+            let batching = NodeOptions { batch, server_mode: false, ..NodeOptions::default() };
             Node::new(Restartable::new(options), OpenGate::default(), batching)
         };
         Self {

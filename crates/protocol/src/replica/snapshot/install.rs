@@ -148,7 +148,7 @@ impl<M: StateMachine> Replica<M> {
     /// truncated instance: they then execute the recovered one after it.
     pub(in crate::replica) fn may_hide_conflict(&self, id: InstanceId) -> bool {
         let replicas = self.options.quorums.replicas();
-        let follows_d6 = self.durable.membership.is_some() || self.options.is_unattended;
+        let follows_d6 = self.durable.membership.is_some() || self.options.is_in_server_mode;
         self.holds_from_before_gap(id)
             && (!follows_d6 || self.rules.membership.may_withhold(self.id(), id, replicas))
     }
@@ -159,7 +159,7 @@ impl<M: StateMachine> Replica<M> {
             && instances.get(id).is_some_and(|known| self.rules.may_hide_conflict(installed, known))
     }
 
-    /// Notes if an attended replica would withhold from a recovery in which this one takes part.
+    /// Notes if a replica outside server mode would withhold from a recovery in which this one takes part.
     pub(in crate::replica) fn note_d6(&self, id: InstanceId, out: &mut Vec<Output>) {
         if self.durable.membership.is_none() && self.holds_from_before_gap(id) {
             out.push(Output::Deviate(Deviation::FollowedD6));

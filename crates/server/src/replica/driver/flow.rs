@@ -101,7 +101,7 @@ impl Driver {
 
     /// A paused replica takes all requests, and one that cannot lead refuses them at once.
     fn takes_all(&self) -> bool {
-        !self.node.is_unattended()
+        !self.node.is_in_server_mode()
             || self.node.check_leads().is_err()
             || self.flow.refusal.is_some()
     }
@@ -194,9 +194,9 @@ impl Driver {
         self.node.set_congested(congested);
     }
 
-    /// Returns whether the replica is unattended, and no monitor holds, drops or delays its messages.
+    /// Returns whether the replica is in server mode, and no monitor holds, drops or delays its messages.
     pub(super) fn is_undisturbed(&self) -> bool {
-        self.node.is_unattended() && self.node.gate().conditions().is_open()
+        self.node.is_in_server_mode() && self.node.gate().conditions().is_open()
     }
 
     /// Returns the peers whose links have a property.

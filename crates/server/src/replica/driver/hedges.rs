@@ -45,7 +45,7 @@ impl Driver {
     /// Claims a call that has just arrived.
     pub(super) fn claim(&self, arrival: &Arrival) {
         if let Some(first) = first_command(arrival)
-            && self.node.is_unattended()
+            && self.node.is_in_server_mode()
         {
             let claims = &mut self.rounds.vitals.pulse.claims().requests;
             claims.entry(RequestHash::of(&first.request)).or_insert(Claim::Arrived(Instant::now()));
@@ -55,7 +55,7 @@ impl Driver {
     /// Passes requests to the node, or lets them wait for a peer.
     pub(super) fn propose_or_park(&mut self, arrival: Arrival) {
         if let Some(first) = first_command(&arrival)
-            && self.node.is_unattended()
+            && self.node.is_in_server_mode()
         {
             if self.must_wait(&first) {
                 return self.hedges.parked.push(arrival);

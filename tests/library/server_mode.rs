@@ -1,4 +1,4 @@
-//! Random runs test the replica as servers run it: unattended from its first step.
+//! Random runs test the replica as servers run it: in server mode from its first step.
 
 use std::collections::BTreeMap;
 
@@ -20,10 +20,10 @@ fn with_slice_rules(seed: u64, rules: &'static Rules) -> Plan {
 }
 
 #[test]
-fn half_of_the_plans_leave_replicas_unattended() {
-    let is_unattended = |seed: &u64| Plan::from_seed(*seed, None).unattended;
-    assert!((450..550).contains(&(0..1000).filter(is_unattended).count()));
-    assert!(!(0..100).any(|seed| Plan::from_seed(seed, None).scriptable().unattended));
+fn half_of_the_plans_have_replicas_in_server_mode() {
+    let is_in_server_mode = |seed: &u64| Plan::from_seed(*seed, None).server_mode;
+    assert!((450..550).contains(&(0..1000).filter(is_in_server_mode).count()));
+    assert!(!(0..100).any(|seed| Plan::from_seed(seed, None).scriptable().server_mode));
 }
 
 #[test]
@@ -37,24 +37,24 @@ fn long_random_runs_have_each_mode_and_reach_each_rule() {
     }
     // Rule D6 matters too rarely for so few runs.
     coverage.add(&check_random_run(&Plan::from_seed(4612, Some(5))).coverage);
-    let counts: BTreeMap<_, _> = coverage.unattended_rules().collect();
+    let counts: BTreeMap<_, _> = coverage.server_mode_rules().collect();
     assert!(counts.values().all(|count| *count > 0), "{counts:#?}");
 }
 
 #[test]
-fn no_rule_of_the_mode_applies_while_all_replicas_are_attended() {
+fn no_rule_of_the_mode_applies_while_no_replica_is_in_it() {
     let mut coverage = Coverage::default();
     for seed in [137, 401, 716, 64_763] {
         let mut plan = Plan::from_seed(seed, Some(5));
-        plan.unattended = false;
+        plan.server_mode = false;
         coverage.add(&check_random_run(&plan).coverage);
     }
     assert!(coverage[Counter::Recoveries] > 0 && coverage[Counter::Lasting] == 0, "{coverage:?}");
-    assert_eq!(coverage.unattended_rules().find(|(_, count)| *count > 0), None);
+    assert_eq!(coverage.server_mode_rules().find(|(_, count)| *count > 0), None);
 }
 
 #[test]
-fn only_unattended_runs_detect_the_mutations_of_their_rules() {
+fn only_runs_in_server_mode_detect_the_mutations_of_their_rules() {
     let mut without_d6 = Plan::from_seed(64_763, Some(5));
     without_d6.config.options.rules = &mutations::D6_AMONG_FIVE;
     for (mut plan, expected) in [
@@ -65,7 +65,7 @@ fn only_unattended_runs_detect_the_mutations_of_their_rules() {
         assert_eq!(random_run(&Plan::from_seed(plan.seed, Some(5))).finding, None);
         let finding = random_run(&plan).finding.expect(expected);
         assert!(finding.sentence.contains(expected), "{finding:?}");
-        plan.unattended = false;
+        plan.server_mode = false;
         assert_eq!(random_run(&plan).finding, None, "{expected}");
     }
 }
@@ -98,7 +98,7 @@ fn long_a_failure_between_slices_is_shrunk() {
     assert!(shrunk.actions.len() < run.actions.len() / 2, "{}", shrunk.actions.len());
 }
 
-/// The permanent faults leave replicas unattended in every plan, and the script omits them.
+/// The permanent faults put replicas into server mode in every plan, and the script omits them.
 #[test]
 #[ignore = "long"]
 fn long_a_script_says_that_it_omits_the_permanent_faults() {

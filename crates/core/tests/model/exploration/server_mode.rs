@@ -1,4 +1,4 @@
-//! Models of unattended replicas, which keep their ballots, mark peers as silent, and follow rule D6.
+//! Models of replicas in server mode, which keep their ballots, mark peers as silent, and follow rule D6.
 
 use std::time::Duration;
 
@@ -18,10 +18,10 @@ const R1: ReplicaId = ReplicaId(1);
 /// The instance that R0 holds from before its snapshot.
 const HELD: InstanceId = InstanceId { replica: R2, slot: 1 };
 
-/// Explores all runs of unattended replicas. Compares the number of states and the rules that have made a difference
+/// Explores all runs of replicas in server mode. Compares the number of states and the rules that have made a difference
 /// with the expected ones.
-fn check_unattended(mut model: SmallCluster, states: usize, deviations: &[Deviation]) {
-    model.options.is_unattended = true;
+fn check_in_server_mode(mut model: SmallCluster, states: usize, deviations: &[Deviation]) {
+    model.options.is_in_server_mode = true;
     let checker = model.checker().threads(2).spawn_dfs().join();
     for property in ALWAYS {
         checker.assert_no_discovery(property);
@@ -38,7 +38,7 @@ fn retransmit_soon(model: &mut SmallCluster) {
     model.options.timeouts.resend_max = Duration::from_millis(100);
 }
 
-/// R2 recovers, and retransmits so often that an attended replica would take a higher ballot.
+/// R2 recovers, and retransmits so often that a replica outside server mode would take a higher ballot.
 fn retransmitting() -> SmallCluster {
     let mut model = SmallCluster::new(3, two_writes(0, 1));
     model.wakes = vec![0, 0, 3];
@@ -67,23 +67,23 @@ fn after_a_snapshot() -> SmallCluster {
 #[test]
 fn a_recovery_keeps_its_ballot_after_the_loss_of_a_leader() {
     let model = SmallCluster { lost: vec![R0], ..retransmitting() };
-    check_unattended(model, 399, &[KeptBallot, MarkedSilent]);
+    check_in_server_mode(model, 399, &[KeptBallot, MarkedSilent]);
 }
 
 #[test]
 #[ignore = "long"]
 fn long_a_holder_with_a_snapshot_recovers_after_the_loss_of_the_leader() {
     let model = SmallCluster { lost: vec![R2], wakes: vec![1, 1, 0], ..after_a_snapshot() };
-    check_unattended(model, 2_093, &[MarkedSilent, FollowedD6]);
+    check_in_server_mode(model, 2_093, &[MarkedSilent, FollowedD6]);
 }
 
 /// The leader may be lost at any time. These runs are too numerous, so the number of states is limited.
 #[test]
 #[ignore = "takes about a minute"]
-fn unattended_replicas_that_may_lose_a_leader_within_a_limit() {
+fn servers_that_may_lose_a_leader_within_a_limit() {
     for (mut model, leader) in [(retransmitting(), R0), (after_a_snapshot(), R2)] {
         model.may_lose = Some(leader);
-        model.options.is_unattended = true;
+        model.options.is_in_server_mode = true;
         let checker = model.checker().threads(2).target_state_count(1_500_000).spawn_dfs().join();
         for property in ALWAYS {
             checker.assert_no_discovery(property);
