@@ -58,7 +58,7 @@ stage_quick() {
     check_rust
     cargo test --locked --lib -- --quiet
     cargo test --locked --test scenarios --test library --test screens -- --quiet --include-ignored \
-        simulated:: tidy:: cycles:: documents:: shell:: plain_rows:: unknown_names::
+        simulated:: sources:: cycles:: documents:: every_row:: plain_rows:: unknown_names::
 }
 
 stage_lint() {

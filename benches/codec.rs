@@ -9,10 +9,7 @@ use std::time::Duration;
 use criterion::{Criterion, Throughput};
 use epaxos_server::net::formats::bytes::{StreamDecoder, StreamEncoder};
 
-#[path = "shared/commands.rs"]
-mod commands;
-#[path = "shared/messages.rs"]
-mod messages;
+use epaxos_testkit::workloads::messages;
 
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();

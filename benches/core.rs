@@ -8,19 +8,14 @@
 
 #![expect(clippy::disallowed_methods, reason = "measures time")]
 
-#[path = "shared/commands.rs"]
-mod commands;
-#[path = "shared/in_memory.rs"]
-mod in_memory;
-
 use std::time::{Duration, Instant};
 
 use criterion::{Criterion, SamplingMode, Throughput};
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::terms::id::ReplicaId;
 
-use crate::commands::Commands;
-use crate::in_memory::{InMemoryCluster, Stage};
+use epaxos_testkit::workloads::commands::Commands;
+use epaxos_testkit::workloads::in_memory::{InMemoryCluster, Stage};
 
 const REPLICAS: usize = 5;
 

@@ -29,9 +29,6 @@
 #![expect(clippy::disallowed_methods, reason = "measures time")]
 #![expect(clippy::cast_precision_loss, reason = "figures are rounded")]
 
-#[path = "shared/logs.rs"]
-mod logs;
-
 use std::hint::black_box;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -42,7 +39,7 @@ use epaxos_protocol::terms::id::ReplicaId;
 use petgraph::algo::tarjan_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 
-use crate::logs::{Decision, ROWS, Shape};
+use epaxos_testkit::workloads::logs::{Decision, ROWS, Shape};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

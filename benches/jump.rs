@@ -3,8 +3,7 @@
 //!
 //! Run it with `cargo bench --bench jump`.
 
-#[path = "shared/long_run.rs"]
-mod long_run;
+use epaxos_testkit::workloads::long_run;
 
 use std::hint::black_box;
 

@@ -5,14 +5,7 @@
 //! `instructions NAME COUNT` runs one kind of work. The difference between two runs with different
 //! counts excludes the setup. Without arguments, the program lists the names, each with two counts.
 
-#[path = "../benches/shared/commands.rs"]
-mod commands;
-#[path = "../benches/shared/in_memory.rs"]
-mod in_memory;
-#[path = "../benches/shared/logs.rs"]
-mod logs;
-#[path = "../benches/shared/messages.rs"]
-mod messages;
+use epaxos_testkit::workloads::messages;
 
 use std::hint::black_box;
 
@@ -22,9 +15,9 @@ use epaxos_protocol::store::keys::Keys;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_server::net::formats::bytes::{StreamDecoder, StreamEncoder};
 
-use crate::commands::Commands;
-use crate::in_memory::InMemoryCluster;
-use crate::logs::{ROWS, Shape};
+use epaxos_testkit::workloads::commands::Commands;
+use epaxos_testkit::workloads::in_memory::InMemoryCluster;
+use epaxos_testkit::workloads::logs::{ROWS, Shape};
 
 /// A kind of work: its name, two counts, and its function.
 type Work = (&'static str, [usize; 2], fn(usize));

@@ -1,7 +1,6 @@
 //! Memory usage of a run tree.
 
-#[path = "../../benches/shared/long_run.rs"]
-mod long_run;
+use epaxos_testkit::workloads::long_run;
 
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::what_if::StepChange;

@@ -13,10 +13,8 @@
 
 #![expect(clippy::cast_precision_loss, reason = "figures are rounded")]
 
-#[path = "../../benches/shared/commands.rs"]
-mod commands;
-#[path = "../../benches/shared/in_memory.rs"]
-mod in_memory;
+use epaxos_testkit::workloads::commands;
+use epaxos_testkit::workloads::in_memory;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

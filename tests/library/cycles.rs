@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use petgraph::algo::tarjan_scc;
 use petgraph::graphmap::DiGraphMap;
 
-use crate::tidy::{code, packages, sources};
+use crate::sources::{code, packages, sources};
 
 /// Modules whose files may need each other, because they hold the methods of one type.
 const ONE_TYPE: &[(&str, &str)] = &[

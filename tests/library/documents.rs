@@ -22,8 +22,8 @@ use epaxos_screens::input::{KeyCode, KeyEvent, KeyModifiers};
 use epaxos_screens::screens::key_bindings;
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, Theme};
 
+use crate::sources::packages;
 use crate::support::documents;
-use crate::tidy::packages;
 use epaxos_testkit::mutations;
 
 /// Runs the commands of an example on a new cluster. Returns the commands with their output.

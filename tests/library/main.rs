@@ -3,7 +3,6 @@
 mod branch_formats;
 mod branches;
 mod challenges;
-mod changes;
 mod checker;
 mod counts;
 mod cycles;
@@ -14,6 +13,7 @@ mod exported_test;
 mod fuzzing;
 mod images;
 mod lessons;
+mod membership;
 mod mutations;
 mod recorded_traces;
 mod released;
@@ -21,10 +21,10 @@ mod search;
 mod server_mode;
 mod simulation;
 mod single_acceptor;
+mod sources;
 mod splitting;
 mod steady_load;
 mod thresholds;
-mod tidy;
 mod trace;
 mod wide_area;
 

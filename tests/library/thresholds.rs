@@ -6,7 +6,7 @@ use epaxos_core::sim::plan::{DiskModel, Plan};
 use epaxos_protocol::state::retention::Retention;
 use epaxos_protocol::util::thresholds::Threshold;
 
-use crate::tidy::{code, sources};
+use crate::sources::{code, sources};
 
 /// The numeric constants of the protocol that random runs do not vary, by the reason.
 const FIXED: &[(&str, &[&str])] = &[

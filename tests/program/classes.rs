@@ -1,9 +1,9 @@
 //! `grade` and `learn --check` read a class as it arrives, and account for every file.
 
-mod doubts;
 mod packing;
 mod random;
 mod sandbox;
+mod uncertain_marks;
 
 use std::collections::BTreeMap;
 use std::fs;

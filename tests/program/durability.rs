@@ -17,10 +17,10 @@ use tonic::transport::{Channel, Endpoint};
 
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::{GetRequest, PutRequest};
 use epaxos_testkit::ports::Ports;
 use epaxos_testkit::waiting::wait_for;
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::{GetRequest, PutRequest};
 
 /// The history of all clients, by key.
 pub type History = BTreeMap<usize, Vec<Call>>;

@@ -26,9 +26,9 @@ use tonic_health::pb::health_client::HealthClient;
 use crate::durability::{CLIENTS, History, KEYS, TestClient};
 use crate::security::connect;
 use crate::support::processes::config;
-use crate::support::wire::PutRequest;
-use crate::support::wire::kv_client::KvClient;
 use epaxos_testkit::waiting::wait_for;
+use epaxos_testkit::wire::PutRequest;
+use epaxos_testkit::wire::kv_client::KvClient;
 
 /// The number of replicas in `assets/deploy/compose.yaml`.
 const REPLICAS: usize = 5;

@@ -1,6 +1,6 @@
 //! Tests that run the program as a process.
 
-mod accidents;
+mod admission;
 mod attach;
 mod backup;
 mod bench_lists;
@@ -24,7 +24,6 @@ mod interface;
 mod limits;
 mod live;
 mod members;
-mod membership;
 mod network;
 mod pipe;
 mod quota;
@@ -43,6 +42,7 @@ mod violations;
 mod watch;
 mod wide_area;
 mod wins;
+mod wrong_data_folder;
 
 #[path = "../support/broken.rs"]
 mod broken;

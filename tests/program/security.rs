@@ -28,10 +28,10 @@ use tonic::{Code, Request, Status};
 use crate::recipes::{procedure, run_documented};
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
-use crate::support::wire::replica_client::ReplicaClient;
 use epaxos_server::security::authority::hosts_in;
 use epaxos_testkit::ports::Ports;
 use epaxos_testkit::waiting::wait_for;
+use epaxos_testkit::wire::replica_client::ReplicaClient;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 

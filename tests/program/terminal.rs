@@ -1,12 +1,12 @@
 //! Tests of the whole program in a pseudo-terminal, with keys and commands as a user types them.
 
 mod attach;
+mod capabilities;
 mod external;
-mod first;
-mod itself;
+mod first_minute;
 mod mouse;
-mod other_machines;
-mod remembered;
+mod other_terminals;
+mod state_folder;
 mod stored;
 mod switching;
 mod tour;

@@ -14,10 +14,10 @@ use crate::deployment::{get, metrics_address};
 use crate::released::released;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::operation::Kind;
-use crate::support::wire::{self, CompareAndSwapRequest, ListRequest, ListResponse};
 use epaxos_testkit::waiting::{TIMEOUT, wait_for};
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::operation::Kind;
+use epaxos_testkit::wire::{self, CompareAndSwapRequest, ListRequest, ListResponse};
 
 /// A named client of all replicas.
 struct Client {

@@ -1,4 +1,4 @@
-//! Functions that several test binaries share.
+//! What the tests of the program share. Unlike the testkit, it needs the program itself.
 //!
 //! # Avoid flaky tests
 //!
@@ -21,9 +21,3 @@ pub mod documents;
 pub mod process_cluster;
 pub mod processes;
 pub mod terminal;
-
-/// The code that a client in any language would generate from the same files.
-pub mod wire {
-    #![allow(missing_docs, clippy::all, clippy::pedantic)]
-    tonic::include_proto!("epaxos.v1");
-}

@@ -2,8 +2,6 @@
 
 #![allow(missing_docs, reason = "only tests use the public items")]
 
-// For simulated runs: random `actions`, `mutations` of the rules, a `scenario` from a file, a `small_cluster`, and the
-// `size` of all searches. For real processes: their `limits`, and `waiting` for them.
 pub mod actions;
 pub mod limits;
 pub mod mutations;
@@ -11,8 +9,11 @@ pub mod scenario;
 pub mod size;
 pub mod small_cluster;
 pub mod waiting;
+pub mod workloads;
 
-// For the server: a `faulty_disk` with a `stored_history`, and a `live` cluster on reserved `ports`.
+#[cfg(feature = "screens")]
+pub mod monitor;
+
 #[cfg(feature = "server")]
 pub mod faulty_disk;
 #[cfg(feature = "server")]
@@ -21,3 +22,5 @@ pub mod live;
 pub mod ports;
 #[cfg(feature = "server")]
 pub mod stored_history;
+#[cfg(feature = "server")]
+pub mod wire;

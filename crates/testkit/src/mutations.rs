@@ -2,7 +2,6 @@
 //!
 //! `tests/library/mutations.rs` says how each one is detected.
 
-// Other packages include this file by its path.
 mod commands;
 mod forgetting;
 pub mod members;

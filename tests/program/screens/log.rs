@@ -4,7 +4,7 @@ use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_tui::tui::log_pane;
 
-use super::user::User;
+use epaxos_testkit::monitor::user::User;
 
 fn open(size: (u16, u16)) -> User {
     let mut user = User::new(size);

@@ -29,7 +29,7 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
-use super::{picture, user};
+use epaxos_testkit::monitor::{picture, user};
 
 use epaxos_testkit::live::start_live;
 

@@ -14,8 +14,8 @@ use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 use unicode_width::UnicodeWidthChar;
 
 use super::emulator::{Emulator, Width};
-use super::scripted_cluster::ScriptedCluster;
-use super::user::User;
+use epaxos_testkit::monitor::scripted_cluster::ScriptedCluster;
+use epaxos_testkit::monitor::user::User;
 
 /// Flags, joined and coloured emoji, variation selectors, combining marks, right-to-left letters,
 /// and invisible characters.

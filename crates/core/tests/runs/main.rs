@@ -1,12 +1,12 @@
 //! Tests that play runs in the simulator: the protocol, the timeline, links and explanations.
 
-mod asking;
 mod decisions;
+mod default_observer;
 mod excerpts;
 mod links;
 mod load;
+mod missing_commits;
 mod paced;
-mod perspective;
 mod refusals;
 mod schedules;
 mod slow_links;

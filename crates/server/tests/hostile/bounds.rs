@@ -25,8 +25,8 @@ use super::test_cluster::call;
 use super::test_cluster::{Raw, TIMEOUT, TestCluster, peak, resident};
 use super::{DISPATCH, METHODS};
 
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::{GetRequest, ProposeRequest, PutRequest};
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::{GetRequest, ProposeRequest, PutRequest};
 
 const PUT: &str = METHODS[0];
 const GET: &str = METHODS[1];

@@ -22,9 +22,9 @@ use super::METHODS;
 use super::bounds::OpenBody;
 use super::test_cluster::{TIMEOUT, TestCluster, call};
 
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::{GetRequest, PutRequest};
 use epaxos_testkit::live::set_paused;
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::{GetRequest, PutRequest};
 
 fn put(key: &str, value: usize) -> PutRequest {
     PutRequest { key: key.into(), value: vec![7; value], ..PutRequest::default() }

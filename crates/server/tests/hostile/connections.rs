@@ -10,9 +10,9 @@ use tokio::sync::mpsc;
 use super::test_cluster::{ProxyMode, TIMEOUT, TestCluster, call, connect, proxy, resident};
 use super::{DISPATCH, METHODS, envelope, messages, put};
 
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::replica_client::ReplicaClient;
-use crate::support::wire::{self, PutRequest};
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::replica_client::ReplicaClient;
+use epaxos_testkit::wire::{self, PutRequest};
 
 fn put_request(key: &str, value: Vec<u8>) -> PutRequest {
     PutRequest { key: key.into(), value, ..PutRequest::default() }

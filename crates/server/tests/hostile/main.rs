@@ -6,8 +6,6 @@
 mod bounds;
 mod calls;
 mod connections;
-#[path = "../support/mod.rs"]
-mod support;
 mod test_cluster;
 
 use std::time::Duration;
@@ -23,9 +21,9 @@ use tokio::runtime::Runtime;
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Request, Status};
 
-use crate::support::wire;
-use crate::support::wire::envelope::Message;
-use crate::support::wire::replica_client::ReplicaClient;
+use epaxos_testkit::wire;
+use epaxos_testkit::wire::envelope::Message;
+use epaxos_testkit::wire::replica_client::ReplicaClient;
 
 const DISPATCH: &str = "/epaxos.v1.Replica/Dispatch";
 

@@ -18,9 +18,9 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::{GetRequest, PutRequest};
 use epaxos_testkit::live::start_embedded;
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::{GetRequest, PutRequest};
 
 pub const REPLICAS: usize = 3;
 

@@ -17,12 +17,12 @@ use tonic::codegen::http;
 use tonic::transport::Channel;
 use tonic::{Code, Request};
 
-use crate::support::wire;
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::operation::Kind;
-use crate::support::wire::replica_client::ReplicaClient;
-use crate::support::wire::{GetRequest, ProposeBatchRequest, ProposeRequest, PutRequest};
 use epaxos_testkit::live::start;
+use epaxos_testkit::wire;
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::operation::Kind;
+use epaxos_testkit::wire::replica_client::ReplicaClient;
+use epaxos_testkit::wire::{GetRequest, ProposeBatchRequest, ProposeRequest, PutRequest};
 
 /// The maximum time to wait for an expected event.
 const TIMEOUT: Duration = Duration::from_mins(2);

@@ -26,12 +26,12 @@ use tokio::sync::mpsc;
 use tonic::Code;
 use tonic::transport::Channel;
 
-use crate::support::wire;
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::replica_client::ReplicaClient;
 use epaxos_testkit::live::{start, start_embedded, start_live, without_recovery};
 use epaxos_testkit::ports::Ports;
 use epaxos_testkit::size::cases;
+use epaxos_testkit::wire;
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::replica_client::ReplicaClient;
 
 async fn kv(cluster: &EmbeddedCluster, replica: u8) -> KvClient<Channel> {
     let endpoint = format!("http://{}", cluster.endpoint(ReplicaId(replica)));

@@ -10,6 +10,7 @@ mod faults;
 mod last_commits;
 mod leader_kills;
 mod load;
+mod lost_monitors;
 mod members;
 mod requests;
 mod storage;
@@ -17,8 +18,4 @@ mod storage_accidents;
 mod storage_epochs;
 mod storage_faults;
 mod storage_snapshots;
-mod vanishing;
 mod watches;
-
-#[path = "../support/mod.rs"]
-mod support;

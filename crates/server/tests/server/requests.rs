@@ -14,9 +14,9 @@ use epaxos_server::ClusterOptions;
 use epaxos_server::client::NamedClient;
 use tonic::Code;
 
-use crate::support::wire;
-use crate::support::wire::kv_client::KvClient;
 use epaxos_testkit::live::start_embedded;
+use epaxos_testkit::wire;
+use epaxos_testkit::wire::kv_client::KvClient;
 
 /// Three replicas whose messages arrive immediately or are held.
 struct Trio {

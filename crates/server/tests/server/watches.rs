@@ -14,10 +14,10 @@ use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
 
-use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::watch_response::{Entry, Kind, Reason};
-use crate::support::wire::{WatchRequest, WatchResponse};
 use epaxos_testkit::live::start;
+use epaxos_testkit::wire::kv_client::KvClient;
+use epaxos_testkit::wire::watch_response::{Entry, Kind, Reason};
+use epaxos_testkit::wire::{WatchRequest, WatchResponse};
 
 /// The maximum time to wait for an expected event.
 const TIMEOUT: Duration = Duration::from_mins(1);

@@ -23,11 +23,11 @@ use crate::clients::{be_greedy, stall};
 use crate::cluster::{Machine, Origin};
 use crate::load::{Load, Tally};
 use crate::log::tell;
+use crate::must_serve::Truth;
 use crate::network::{Host, Route, address, host_of};
 use crate::operator::Order;
 use crate::plan::{millis, one_of};
 use crate::run::{ALL_EMPTY, Run, Stop};
-use crate::truth::Truth;
 use epaxos_testkit::faulty_disk::Image;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

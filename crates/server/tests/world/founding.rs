@@ -15,10 +15,10 @@ use tokio::time::{sleep, timeout};
 
 use crate::cluster::{Machine, Origin};
 use crate::log::{self, tell};
+use crate::must_serve::Truth;
 use crate::network::address;
 use crate::plan::{millis, one_of};
 use crate::run::{Property, Run, Stop};
-use crate::truth::Truth;
 use epaxos_testkit::faulty_disk::Image;
 
 /// What a replica finds in the place of its folder.

@@ -9,22 +9,20 @@
 //! cover what they lack: TLS, the monitor and the kernel.
 
 mod backlog;
-mod changes;
 mod clients;
 mod cluster;
 mod evidence;
 mod failover;
 mod faults;
-#[path = "../../../../crates/testkit/src/faulty_disk.rs"]
-#[expect(dead_code, reason = "other tests use the rest")]
-mod faulty_disk;
 mod founding;
 mod hedging;
 mod isolation;
 mod load;
 mod log;
+mod membership;
 mod minority;
 mod monitors;
+mod must_serve;
 mod network;
 mod operator;
 mod overload;
@@ -36,5 +34,4 @@ mod run;
 mod scene;
 mod search;
 mod stalls;
-mod truth;
 mod verdict;

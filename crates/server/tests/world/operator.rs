@@ -13,9 +13,9 @@ use tokio::sync::oneshot;
 
 use crate::cluster::{Cluster, Machine, Origin, short};
 use crate::log::{self, tell};
+use crate::must_serve::Truth;
 use crate::network::{Host, address};
 use crate::process::Process;
-use crate::truth::Truth;
 
 /// The epoch and the members that a command prints before it exits with status 0.
 pub type Listing = (u64, Vec<Member>);

@@ -10,9 +10,9 @@ use tokio::time::sleep;
 
 use crate::founding::Substitute;
 use crate::log::{self, Log};
+use crate::must_serve::Truth;
 use crate::plan::one_of;
 use crate::run::{Property, Run, Stop};
-use crate::truth::Truth;
 use epaxos_testkit::size::{sample, scaled};
 
 /// The result of a seed.

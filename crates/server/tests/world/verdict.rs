@@ -30,11 +30,11 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::clients::{Contents, PREFIX, key, trouble};
 use crate::cluster::{Machine, Origin};
 use crate::log::tell;
+use crate::must_serve::Truth;
 use crate::network::{Host, address};
 use crate::operator::{Order, status};
 use crate::process::Process;
 use crate::run::{ALL_EMPTY, Property, Run, Stop};
-use crate::truth::Truth;
 use epaxos_testkit::faulty_disk::Image;
 
 /// The time in which a live majority must serve. After several attempts, a recovery waits up to 48 s.

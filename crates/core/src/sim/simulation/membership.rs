@@ -9,7 +9,7 @@
 //! * `convergence`: its initial store and deduplication records, and the consistency of snapshots.
 //! * `epochs`: the cut, the incarnations, and when a removed replica stops.
 //!
-//! `tests/library/changes.rs` detects the mutations of these rules.
+//! `tests/library/membership.rs` detects the mutations of these rules.
 
 use crate::sim::counter::Counter;
 use crate::sim::simulation::machine::Machine;

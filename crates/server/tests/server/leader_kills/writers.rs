@@ -15,9 +15,9 @@ use tonic::{Code, Status};
 
 use super::{REPLICAS, TIMEOUT};
 
-use crate::support::wire::propose_response::Outcome;
-use crate::support::wire::replica_client::ReplicaClient;
-use crate::support::wire::{Get, Operation, ProposeRequest, Put, operation};
+use epaxos_testkit::wire::propose_response::Outcome;
+use epaxos_testkit::wire::replica_client::ReplicaClient;
+use epaxos_testkit::wire::{Get, Operation, ProposeRequest, Put, operation};
 
 /// A named write request.
 #[derive(Clone, Debug)]

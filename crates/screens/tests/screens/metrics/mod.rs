@@ -1,0 +1,5 @@
+//! The charts and the counters.
+
+pub mod charts;
+pub mod dashboard;
+pub mod tables;
