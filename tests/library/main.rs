@@ -14,6 +14,7 @@ mod fuzzing;
 mod images;
 mod lessons;
 mod membership;
+mod mutation_seeds;
 mod mutations;
 mod recorded_traces;
 mod released;

@@ -16,48 +16,13 @@ use epaxos_protocol::host::panic_text;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
+use crate::mutation_seeds::with_seeds;
 use crate::images::attached_recording;
 use crate::mutations::play;
 use epaxos_testkit::mutations::members::OF_CHANGES;
 use epaxos_testkit::size::{sample, scaled};
 
-/// For each mutation that random runs detect: the first number of replicas, a seed, and the violated
-/// property. [`print_first_seeds`] finds new ones.
-const DETECTED: &[(&str, usize, u64, &str)] = &[
-    ("seal-ignores-votes", 5, 48, "agreement"),
-    ("vote-with-new-cut", 5, 48, "agreement"),
-    ("unlimited-pre-accepts", 5, 10, "epochs"),
-    ("limit-of-commits", 5, 37, "epochs"),
-    ("limit-without-accepts", 5, 101, "epochs"),
-    ("limit-without-truncated", 3, 19, "epochs"),
-    ("forget-seal", 5, 2477, "epochs"),
-    ("decision-unseals", 5, 85, "durability"),
-    ("sealed-leader", 3, 88, "epochs"),
-    ("cut-of-one", 3, 5, "epochs"),
-    ("commit-of-any-epoch", 5, 350, "epochs"),
-    ("drain-own-row", 5, 0, "epochs"),
-    ("leader-withholds", 5, 92_693, "liveness"),
-    ("nobody-withholds", 5, 84_987, "visibility"),
-    ("rejection-of-all-senders", 5, 74_008, "liveness"),
-    ("start-without-requests", 3, 39, "once"),
-    ("restart-without-base", 3, 4, "once"),
-    ("snapshot-with-later-writes", 3, 677, "convergence"),
-    ("snapshot-with-later-sweep", 3, 71_981, "convergence"),
-    ("propose-after-snapshot", 3, 1029, "once"),
-    ("join-without-store", 3, 0, "answers"),
-    ("start-again", 3, 0, "epochs"),
-    ("propose-before-start", 5, 0, "durability"),
-    ("any-incarnation", 3, 1, "epochs"),
-    ("stop-on-completion", 5, 21, "epochs"),
-    ("stop-at-first-start", 5, 33, "epochs"),
-    ("no-takeover", 3, 0, "liveness"),
-    ("no-noops-beyond-cut", 5, 0, "liveness"),
-    ("no-continuing-majority", 5, 131, "liveness"),
-    ("limit-never-rises", 5, 0, "liveness"),
-    ("abandon-beyond-cut", 5, 0, "liveness"),
-];
-
-/// For each of the others: a scenario, and the beginning of the violation.
+/// For each mutation without a seed: a scenario, and the beginning of the violation.
 const DETECTED_BY_SCENARIOS: &[(&str, &str, &str)] = &[
     (
         "close-below-promise",
@@ -83,17 +48,12 @@ const STALLED: &[(&str, &str)] = &[
     ("rejection-of-all-senders", include_str!("../scenarios/members/rejection_before_the_seal")),
 ];
 
-/// This rare run detects its mutation only if the replicas do not ask for decisions.
-const SEED_WITHOUT_ASKING: u64 = 92_693;
-
 fn mutation(name: &str) -> &'static Rules {
     OF_CHANGES.iter().find(|rules| rules.name == name).expect("a mutation")
 }
 
-fn violated(rules: &'static Rules, replicas: usize, seed: u64) -> Option<&'static str> {
-    let mut plan = Plan::with_changes(seed, Some(replicas));
-    plan.config.options.rules = rules;
-    plan.config.options.ask_after.take_if(|_| seed == SEED_WITHOUT_ASKING);
+fn violated(replicas: usize, seed: u64) -> Option<&'static str> {
+    let plan = Plan::with_changes(seed, Some(replicas));
     check_random_run(&plan).finding.map(|finding| finding.property)
 }
 
@@ -130,37 +90,33 @@ fn long_random_runs_with_changes_are_sound() {
 #[test]
 fn deferred_commands_stay_within_the_memory_limit() {
     for (replicas, seed) in [(5, 4_475), (3, 3_939)] {
-        assert_eq!(violated(&Rules::STANDARD, replicas, seed), None);
+        assert_eq!(violated(replicas, seed), None);
     }
 }
 
 /// A crash undoes a decision and the start after it. The epoch then begins with another state.
 #[test]
 fn a_start_counts_only_on_the_disk() {
-    assert_eq!(violated(&Rules::STANDARD, 3, 2_853), None);
+    assert_eq!(violated(3, 2_853), None);
 }
 
 #[test]
 fn a_gap_beyond_the_reach_is_fetched() {
-    assert_eq!(violated(&Rules::STANDARD, 3, 293_303), None);
+    assert_eq!(violated(3, 293_303), None);
 }
 
 #[test]
 fn a_stream_reaches_a_member_that_knows_no_living_peer() {
-    assert_eq!(violated(&Rules::STANDARD, 3, 307_432), None);
+    assert_eq!(violated(3, 307_432), None);
 }
 
 #[test]
 fn a_read_that_waits_twice_is_proposed_once() {
-    assert_eq!(violated(&Rules::STANDARD, 3, 316_880), None);
+    assert_eq!(violated(3, 316_880), None);
 }
 
 #[test]
-fn scaled_every_mutation_is_detected() {
-    for &(name, replicas, seed, property) in sample(DETECTED) {
-        assert_eq!(violated(&Rules::STANDARD, replicas, seed), None, "seed {seed}");
-        assert_eq!(violated(mutation(name), replicas, seed), Some(property), "{name}");
-    }
+fn scenarios_detect_the_mutations_without_a_seed() {
     for (name, scenario, expected) in DETECTED_BY_SCENARIOS {
         let panic = catch_unwind(|| play(scenario, mutation(name))).expect_err(name);
         assert!(panic_text(&*panic).is_some_and(|text| text.starts_with(expected)), "{name}");
@@ -169,19 +125,9 @@ fn scaled_every_mutation_is_detected() {
         assert!(play(scenario, &Rules::STANDARD).contains("R0 epoch=1"), "{name}");
         assert!(!play(scenario, mutation(name)).contains("epoch=1"), "{name}");
     }
-    let listed = DETECTED.iter().map(|it| it.0).chain(DETECTED_BY_SCENARIOS.iter().map(|it| it.0));
+    let listed = with_seeds(OF_CHANGES).chain(DETECTED_BY_SCENARIOS.iter().map(|it| it.0));
     let listed = listed.chain(STALLED.iter().map(|it| it.0));
     assert_eq!(listed.collect::<BTreeSet<_>>(), OF_CHANGES.iter().map(|it| it.name).collect());
-}
-
-#[test]
-#[ignore = "finds the seeds of the test above"]
-fn print_first_seeds() {
-    for (name, replicas, _, property) in DETECTED {
-        let seed =
-            (0..20_000).find(|seed| violated(mutation(name), *replicas, *seed) == Some(property));
-        println!("{name}: {seed:?}");
-    }
 }
 
 fn runs() -> impl Iterator<Item = (u64, RunTree)> {

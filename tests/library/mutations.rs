@@ -1,4 +1,4 @@
-//! The tests detect each deliberate protocol bug of [`mutations`].
+//! The tests detect each deliberate protocol bug of [`mutations`]. `mutation_seeds.txt` has the random runs that do.
 //!
 //! Some bugs need a large cluster. With three replicas, no validation rejects a proposal, and the first vote completes
 //! a majority. `small-fast-quorum` needs seven, since a majority of three or five is a fast quorum. Three mutations
@@ -16,100 +16,21 @@
 //!   everything. Our conflict index also keeps the leader's proposal, so the quorum intersection reports the conflict
 //!   anyway.
 
+use crate::mutation_seeds::with_seeds;
 use std::collections::BTreeSet;
-use std::io::Write;
 use std::panic::catch_unwind;
 
 use epaxos_core::sim::cluster::SimulatedCluster;
-use epaxos_core::sim::plan::{DiskModel, Plan};
+use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation::random_run;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::host::panic_text;
 use epaxos_protocol::rules::Rules;
-use epaxos_tui::tools::simulate::SimulationSearch;
 
 use epaxos_testkit::mutations;
 use epaxos_testkit::scenario;
 use epaxos_testkit::scenario::Scenario;
-use epaxos_testkit::size::sample;
-
-/// For each mutation that random runs detect: the number of replicas, a seed that detects
-/// it, and the violated property. [`print_first_seeds`] finds new seeds after random runs have
-/// changed.
-const DETECTED: &[(Rules, usize, u64, &str)] = &[
-    (mutations::SINGLE_BALLOT, 5, 8_360, "choice"),
-    (mutations::SKIP_VALIDATE, 5, 47, "visibility"),
-    (mutations::HOLDERS_THRESHOLD, 5, 60, "choice"),
-    (mutations::EQUAL_TO_EACH_OTHER, 5, 0, "choice"),
-    (mutations::SEQ_NOT_COMPARED, 5, 2_126, "agreement"),
-    (mutations::SMALL_FAST_QUORUM, 7, 1_651, "choice"),
-    (mutations::VALIDATE_AFTER_VOTE, 5, 5_292, "choice"),
-    (mutations::PRE_ACCEPT_AFTER_JOIN, 5, 2, "ballots"),
-    (mutations::VOTE_BELOW_PROMISE, 5, 2, "one-proposal"),
-    (mutations::VOTE_AFTER_COMMIT, 5, 0, "stability"),
-    (mutations::NO_PROMISE, 5, 0, "durability"),
-    (mutations::SHARED_BALLOTS, 5, 0, "ballots"),
-    (mutations::ANY_BALLOT, 3, 2_286, "choice"),
-    (mutations::OLDEST_VOTE, 5, 3_918, "choice"),
-    (mutations::DROP_Q3, 5, 156, "liveness"),
-    (mutations::COUNT_CHANGED, 5, 632, "agreement"),
-    (mutations::DROP_V3, 5, 426, "liveness"),
-    (mutations::DO_NOT_WAIT, 5, 238, "visibility"),
-    (mutations::FIRST_KEY_ONLY, 5, 0, "visibility"),
-    (mutations::FREE_READS, 5, 1, "visibility"),
-    (mutations::SKIP_OWN_ROW, 5, 2, "visibility"),
-    (mutations::NO_UNION, 5, 2, "visibility"),
-    (mutations::RECOMPUTE_REPLY, 5, 542, "agreement"),
-    (mutations::UNRECORDED_PROPOSAL, 5, 0, "durability"),
-    (mutations::LATEST_ONLY, 5, 2, "closure"),
-    (mutations::OWN_FIRST, 5, 6, "order"),
-    (mutations::BY_ARRIVAL, 5, 6, "order"),
-    (mutations::ABANDON_NOOPS, 5, 2, "liveness"),
-    (mutations::ABANDON_HELD, 5, 141, "liveness"),
-    (mutations::ENDLESS_BACKOFF, 5, 58, "liveness"),
-    (mutations::EXECUTE_REPEATED, 5, 7, "once"),
-    (mutations::FORGET_PROMISES, 5, 2, "ballots"),
-    (mutations::FORGET_PRE_ACCEPTS, 5, 2_697, "agreement"),
-    (mutations::FORGET_NEXT_SLOT, 5, 2, "invariant"),
-    (mutations::FORGET_REQUESTS, 5, 106, "once"),
-    (mutations::FORGET_STORE, 5, 2, "once"),
-    (mutations::FETCH_UNDECIDED, 5, 5, "visibility"),
-    (mutations::ASK_ONLY, 5, 58, "liveness"),
-    (mutations::TRUNCATE_EARLY, 5, 0, "truncation"),
-    (mutations::NO_FENCE, 5, 4_554, "agreement"),
-    (mutations::SHORT_FENCE, 5, 4_554, "agreement"),
-    (mutations::SNAPSHOT_WITHOUT_REQUESTS, 3, 24, "once"),
-    (mutations::SNAPSHOT_WITHOUT_LOG, 5, 6, "once"),
-    (mutations::W3_AT_BOUND, 5, 632, "agreement"),
-    (mutations::HIDE_CONFLICT, 5, 18_355, "visibility"),
-    (mutations::D6_AMONG_FIVE, 5, 64_763, "visibility"),
-    (mutations::UNFENCED_KEYS, 5, 4_554, "agreement"),
-    (mutations::FENCE_ENDS, 5, 4_554, "agreement"),
-    (Rules::UNSAFE_FORGETTING, 5, 4_554, "agreement"),
-    (mutations::UNORDERED_SWEEPS, 5, 32, "visibility"),
-    (mutations::SWEEP_FORGETS, 5, 114, "once"),
-    (mutations::FORCED_SWEEP_FORGETS, 5, 123, "once"),
-    // This run has compactions, and no forced sweep.
-    (mutations::FORCED_SWEEP_FORGETS, 3, 8717, "once"),
-    (mutations::FORGET_FAILED_SWAP, 5, 79, "once"),
-    (mutations::OMIT_OTHER_BRANCH, 5, 34, "invariant"),
-    (mutations::LIST_MISSES_NEW_KEY, 5, 606, "visibility"),
-    (mutations::RESTLESS_RECOVERY, 5, 68, "liveness"),
-];
-
-/// Mutations that only runs with disks reveal, with the same columns.
-const DETECTED_WITH_DISKS: &[(Rules, usize, u64, &str)] = &[
-    (mutations::REUSE_RESERVED, 3, 95, "one-proposal"),
-    (mutations::OMIT_RESERVED, 3, 24_320, "visibility"),
-    (mutations::RELEASE_DURING_WRITE, 3, 0, "durability"),
-    (mutations::ANSWER_EARLY, 3, 0, "durability"),
-    (mutations::ALL_PROPOSALS_EARLY, 3, 0, "durability"),
-    (mutations::RESERVE_BEFORE_WRITE, 3, 0, "durability"),
-    (mutations::SPLIT_BATCHES, 3, 1, "node"),
-    (mutations::SPLIT_REORDERS, 7, 2_298, "node"),
-    (mutations::SAME_NAME, 3, 6, "node"),
-];
 
 /// Harmless mutations. The top of this file explains why.
 const HARMLESS: &[Rules] = &[mutations::NOOPS_DO_NOT_INTERFERE];
@@ -122,48 +43,6 @@ const DETECTED_BY_SCENARIOS: &[Rules] = &[
     mutations::NO_LATE_CONFLICTS,
     mutations::FORGET_REPLACED_PROPOSALS,
 ];
-
-#[test]
-fn scaled_random_runs_detect_mutations() {
-    let mut wrong = Vec::new();
-    let immediate = DETECTED.iter().map(|detected| (DiskModel::Immediate, detected));
-    let late = DETECTED_WITH_DISKS.iter().map(|detected| (DiskModel::Late, detected));
-    for (disks, (rules, replicas, seed, expected)) in sample(immediate.chain(late)) {
-        let seeds = *seed..seed + 1;
-        let correct = SimulationSearch { disks, ..SimulationSearch::new(seeds, Some(*replicas)) };
-        let property = |search: &SimulationSearch| {
-            random_run(&search.plan(*seed)).finding.map_or("nothing", |finding| finding.property)
-        };
-        assert_eq!(property(&correct), "nothing", "seed {seed} fails without {rules:?}");
-        let found = property(&SimulationSearch { rules, ..correct });
-        if found != *expected {
-            wrong.push(format!("{rules:?}: seed {seed} violates {found}, not {expected}"));
-        }
-    }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-}
-
-/// Prints the first seed with a violation, for clusters of 3, 5 and 7, for each mutation whose name
-/// contains `MUTATION`. Each one can take minutes.
-#[test]
-#[ignore = "finds the seeds of the test above"]
-fn print_first_seeds() {
-    let part = std::env::var("MUTATION").unwrap_or_default();
-    for rules in mutations::ALL.iter().filter(|rules| rules.name.contains(&part)) {
-        let is_late = DETECTED_WITH_DISKS.iter().any(|(listed, ..)| listed.name == rules.name);
-        let disks = if is_late { DiskModel::Late } else { DiskModel::Immediate };
-        let found = [3, 5, 7].map(|replicas| {
-            let search = SimulationSearch::new(0..20_000, Some(replicas));
-            let search = SimulationSearch { rules, disks, ..search };
-            let failure = search.run(|_| {}).failure;
-            failure.map_or("–".to_owned(), |failure| {
-                format!("{}: `{}`", failure.plan.seed, failure.finding.property)
-            })
-        });
-        // Writes directly to standard error, since the output of a passing test is hidden.
-        writeln!(std::io::stderr(), "| `{rules:?}` | {} |", found.join(" | ")).ok();
-    }
-}
 
 /// Demonstrates the bug in the code of 2013: with one ballot for promise and vote, a choice is lost.
 #[test]
@@ -285,9 +164,8 @@ pub fn play(script: &str, rules: &'static Rules) -> String {
 
 #[test]
 fn the_lists_contain_every_mutation() {
-    let detected = DETECTED.iter().chain(DETECTED_WITH_DISKS).map(|(rules, ..)| rules);
-    let listed: BTreeSet<_> =
-        detected.chain(HARMLESS).chain(DETECTED_BY_SCENARIOS).map(|rules| rules.name).collect();
+    let others = HARMLESS.iter().chain(DETECTED_BY_SCENARIOS).map(|rules| rules.name);
+    let listed: BTreeSet<_> = with_seeds(mutations::ALL).chain(others).collect();
     let all: BTreeSet<_> = mutations::ALL.iter().map(|rules| rules.name).collect();
     assert_eq!(listed, all);
     assert_eq!(all.len(), mutations::ALL.len(), "two mutations have the same name");
