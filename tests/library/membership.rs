@@ -16,8 +16,8 @@ use epaxos_protocol::host::panic_text;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
-use crate::mutation_seeds::with_seeds;
 use crate::images::attached_recording;
+use crate::mutation_seeds::with_seeds;
 use crate::mutations::play;
 use epaxos_testkit::mutations::members::OF_CHANGES;
 use epaxos_testkit::size::{sample, scaled};

@@ -65,7 +65,8 @@ impl Detection {
 
     /// Whether the mutation, and only it, violates the property.
     fn holds(&self) -> bool {
-        self.violated(self.rules) == Some(&self.property) && self.violated(&Rules::STANDARD).is_none()
+        self.violated(self.rules) == Some(&self.property)
+            && self.violated(&Rules::STANDARD).is_none()
     }
 }
 
@@ -102,10 +103,13 @@ fn scaled_random_runs_detect_mutations() {
 #[test]
 #[ignore = "rewrites the seeds of the test above"]
 fn rewrite_mutation_seeds() {
-    let mut lines: Vec<String> = fs::read_to_string(FILE).unwrap().lines().map(String::from).collect();
+    let mut lines: Vec<String> =
+        fs::read_to_string(FILE).unwrap().lines().map(String::from).collect();
     let mut undetected = Vec::new();
     for index in 0..lines.len() {
-        let Some(old) = Detection::parse(&lines[index]).filter(|old| !old.holds()) else { continue };
+        let Some(old) = Detection::parse(&lines[index]).filter(|old| !old.holds()) else {
+            continue;
+        };
         let mut candidates = (0..SEEDS_MAX).map(|seed| Detection { seed, ..old.clone() });
         let Some(new) = candidates.find(Detection::holds) else {
             undetected.push(old.rules.name);

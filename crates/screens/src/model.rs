@@ -15,7 +15,7 @@ pub mod faults;
 pub(crate) mod feedback;
 pub(crate) mod following;
 pub(crate) mod jobs;
-pub mod monitor;
+pub(crate) mod monitor;
 pub(crate) mod observed;
 pub(crate) mod player;
 pub(crate) mod questions;

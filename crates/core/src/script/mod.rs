@@ -12,7 +12,7 @@
 pub mod command;
 pub(crate) mod conditions;
 pub mod file;
-pub mod grammar;
+pub(crate) mod grammar;
 pub mod inspection;
 mod load;
 mod members;
