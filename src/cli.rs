@@ -1,51 +1,46 @@
 //! The command line: parses the arguments, runs the command, and reports errors.
 
-mod arguments;
-mod help_request;
-// Opens the monitor of a cluster in other processes.
-mod attach;
-mod background_writer;
-mod backup;
-mod bench;
-mod command_groups;
-// Creates a certificate authority, and issues certificates.
-mod certs;
-mod challenges;
-mod check;
-mod cluster_options;
-mod completions;
-// Verifies and prints the stored state of replicas.
-mod data;
-mod error;
-mod files;
-mod film;
-// Tests another implementation of a replica with scenarios.
-mod grade;
-mod homework;
-mod host;
-mod install;
-mod interrupt;
-mod learn;
-mod logging;
-mod members;
-mod monitor;
-mod monitored_cluster;
-// Prints the execution order of a committed log.
-mod order;
-mod output;
-mod plain;
-mod preferences;
-mod propose;
-mod replay;
-mod replica;
-mod rerun;
-mod resources;
-mod resume;
-mod run;
-mod short_help;
-pub mod simulate;
-mod status;
-mod terminal;
+mod arguments; // The command line of `epaxos-tui`
+mod attach; // `epaxos-tui attach`: the monitor of a cluster in other processes
+mod background_writer; // Output that never blocks the program
+mod backup; // `epaxos-tui backup` and `epaxos-tui restore`
+mod bench; // `epaxos-tui bench`: measures a cluster under load
+mod certs; // `epaxos-tui certs`: creates a certificate authority, and issues certificates
+mod challenges; // Checks challenges, and the runs in which learners have solved them
+mod check; // `epaxos-tui check`: checks a recorded trace, or a history of clients
+mod cluster_options; // Converts arguments and the configuration file to the options of a cluster
+mod command_groups; // The list of commands in the help, by audience
+mod completions; // `epaxos-tui completions`: prints completion scripts for shells
+mod data; // `epaxos-tui data`: verifies the stored state of replicas, and prints a summary
+mod error; // The errors of the command line
+mod files; // The output files of a cluster: the trace, the recording, the counters and the exports
+mod film; // `epaxos-tui film`: plays a script on the monitor of a live cluster
+mod grade; // `epaxos-tui grade`: tests another implementation of a replica with scenarios
+mod help_request; // Tells a request for help from a word that only looks like one
+mod homework; // `learn --check FOLDER`: marks the challenges that a class has handed in
+mod host; // The clusters of a monitor: the live one with its output files, its successors, and those of demos
+mod install; // `epaxos-tui install-assets`: writes the manual pages and the shell completions
+mod interrupt; // Signals that ask the process to end
+mod learn; // `epaxos-tui learn`: opens, lists or checks lessons and challenges
+mod logging; // The log of `epaxos-tui replica`, on standard error
+mod members; // `epaxos-tui members`: lists the members of a running cluster, and changes them
+mod monitor; // Runs the monitor: a cluster in this process, and the screen that shows it
+mod monitored_cluster; // A cluster with a monitor that draws to an invisible screen, to measure the cost of monitoring
+mod order; // `epaxos-tui order`: prints the execution order of a committed log
+mod output; // Standard output, and warnings
+mod plain; // The monitor as lines of text: for a pipe, and with `--plain` for screen readers
+mod preferences; // The settings of the monitor: those in the user's file, unless an argument overrides them
+mod propose; // `epaxos-tui propose`: sends an operation to a running cluster
+mod replay; // `epaxos-tui replay`: opens or verifies a recording
+mod replica; // `epaxos-tui replica`: runs one replica as a process
+mod rerun; // Replays a run on a new live cluster
+mod resources; // Checks the limits of the process before a command starts
+mod resume; // `epaxos-tui resume`: lists the saved runs, and opens one
+mod run; // `epaxos-tui run`: runs a script on a new cluster, or on one that runs already
+mod short_help; // What `-h` shows: the main options of a command, on one screen
+pub mod simulate; // `epaxos-tui sim`: searches random simulated runs for violations
+mod status; // `epaxos-tui status`: prints the health of each replica of a running cluster
+mod terminal; // Checks what the terminal supports before the program draws on it
 
 use std::io::Write;
 use std::process::ExitCode;

@@ -3,21 +3,17 @@
 //! This package is a program; see `epaxos-tui --help`. Other programs use these libraries:
 //!
 //! * [`epaxos_protocol`]: the replica, as a state machine without I/O
-//! * [`epaxos_core`]: the simulator, scripts and checks
+//! * [`epaxos_core`]: the simulator, scripts and recordings
 //! * [`epaxos_screens`]: the monitor, without a terminal
 //! * [`epaxos_server`]: a replica as a gRPC server, and the client of a cluster
 
 #![warn(unreachable_pub)]
 
-// The public modules serve the program and its tests. `docs/internals/architecture.md` follows one command through the packages.
+pub mod cli; // The command line: parses the arguments, runs the command, and reports errors
+pub mod tui; // The monitor in a terminal: its event loop, threads and files
 
-// `cli` is the command line, and `tui` runs the screens in a terminal.
-pub mod cli;
-pub mod tui;
-
-// `bench` measures clusters under load, and `tools` has the logic of the other subcommands.
-pub mod bench;
-pub mod tools;
+pub mod bench; // The load generator of `epaxos-tui bench`, and its reports
+pub mod tools; // The logic of the commands without a screen: `run`, `sim`, `check` and `order`, and the metrics file
 
 /// What a test from `export rust` imports to read a cluster.
 pub mod control {

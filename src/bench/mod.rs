@@ -1,21 +1,16 @@
 //! The benchmark. It loads a cluster over gRPC, like any client, and measures throughput, latency
 //! and CPU time. For comparison, it can also measure a bare gRPC server on the same machine at the
 //! same time, because absolute figures depend on the machine.
-//!
-//! [`workload`] generates the operations, [`load`] sends them, [`due`] decides when, [`sample`]
-//! stores the results, and `report` prints them. [`wide_area`] compares distant sites with
-//! published results, `settings` compares several settings, and `plot` draws all three kinds of results.
-//! `cleanup` removes the keys afterwards.
 
-pub(crate) mod cleanup;
-pub mod load;
-pub mod pacing;
-pub(crate) mod plot;
-pub(crate) mod report;
-pub mod sample;
-pub(crate) mod settings;
-pub mod wide_area;
-pub mod workload;
+pub(crate) mod cleanup; // Removes the keys of a benchmark from a cluster that outlasts it
+pub mod load; // Sends operations and measures how long each takes
+pub mod pacing; // Decides when a client sends its next operation
+pub(crate) mod plot; // Draws the results of a benchmark as SVG
+pub(crate) mod report; // Prints the results of a benchmark as a table or as JSON
+pub mod sample; // The answers that a load measures
+pub(crate) mod settings; // The results of several settings: a row for each, as a table, as CSV and as JSON
+pub mod wide_area; // Latencies between distant sites, beside their closed form and the published results
+pub mod workload; // The operations of a load
 
 use std::sync::Arc;
 use std::time::Duration;

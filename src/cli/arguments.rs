@@ -2,23 +2,23 @@
 //!
 //! The doc comments of commands, options and values are their help texts.
 
-pub(crate) mod attach;
-pub(crate) mod backup;
-pub(crate) mod bench;
-pub(crate) mod certs;
-pub(crate) mod class;
-mod first_replicas;
-pub(crate) mod host;
-pub(crate) mod known_values;
-pub(crate) mod members;
-pub(crate) mod outputs;
-pub(crate) mod propose;
-pub(crate) mod replica;
-pub(crate) mod replica_options;
-pub(crate) mod screen;
-pub(crate) mod size;
-pub(crate) mod status;
-pub(crate) mod tls;
+pub(crate) mod attach; // The arguments of `epaxos-tui attach`
+pub(crate) mod backup; // The arguments of `backup` and `restore`
+pub(crate) mod bench; // The arguments of `epaxos-tui bench`
+pub(crate) mod certs; // The arguments of `epaxos-tui certs`
+pub(crate) mod class; // The arguments of `grade` for several submissions
+mod first_replicas; // The option that selects the first endpoints of a configuration
+pub(crate) mod host; // The options of `epaxos-tui replica` that concern the host on which it runs
+pub(crate) mod known_values; // Known values of arguments, for shell completion
+pub(crate) mod members; // The arguments of `members`
+pub(crate) mod outputs; // The options for the output files of a run
+pub(crate) mod propose; // The arguments of `propose`
+pub(crate) mod replica; // The arguments of `epaxos-tui replica`
+pub(crate) mod replica_options; // The options of a replica, which all commands with a cluster share
+pub(crate) mod screen; // The options of the monitor's screen
+pub(crate) mod size; // A size in bytes on the command line
+pub(crate) mod status; // The arguments of `status`
+pub(crate) mod tls; // The options for TLS, which all commands with connections to replicas share
 
 use std::ffi::OsString;
 use std::num::NonZero;

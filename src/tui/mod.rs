@@ -16,24 +16,24 @@
 
 #![expect(clippy::disallowed_methods, reason = "the screen shows rates and elapsed time")]
 
-pub mod canvas;
-mod clipboard;
-pub(crate) mod headless;
-pub(crate) mod input;
-pub mod state_folder;
-pub(crate) mod terminal;
+pub mod canvas; // Writes frames to the terminal correctly, even if the terminal has other character widths
+mod clipboard; // Copies text to the clipboard, with a tool of the system or through the terminal
+pub(crate) mod headless; // The monitor without a terminal
+pub(crate) mod input; // Reads the input of the terminal, and the signal that its size has changed
+pub mod state_folder; // The folder in which the monitor remembers the user's place between two starts
+pub(crate) mod terminal; // Takes over the terminal, and restores it on every exit
 
-pub mod clusters;
-pub(crate) mod environment;
-pub(crate) mod start_and_end;
+pub mod clusters; // The connection of the monitor to a cluster, and the clusters that it starts while it runs
+pub(crate) mod environment; // What the environment variables say about the user's terminal
+pub(crate) mod start_and_end; // The start and the end of a monitor, with or without a screen
 
-mod asciicast;
-mod ending;
-mod log;
-mod options;
-mod pacing;
-mod suspend;
-mod workers;
+mod asciicast; // Records the screen in the format asciicast v2, which asciinema and its web player read
+mod ending; // What remains when a monitor has ended
+mod log; // Collects the log of the program, and draws it for the log screen
+mod options; // The options with which the command line starts the monitor
+mod pacing; // When the monitor may next draw a frame and read reports
+mod suspend; // Job control: suspends the monitor on Ctrl-Z, and resumes it on `fg`
+mod workers; // Work that would block the screen: clipboard tools, files, searches and reruns
 
 use std::io::{self, Write};
 use std::ops::ControlFlow;

@@ -371,26 +371,6 @@ fn documented_keys_are_bound() {
     }
 }
 
-/// Introductions must name every module below them.
-#[test]
-fn introductions_name_every_module() {
-    for folder in packages() {
-        let file = format!("{folder}/lib.rs");
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(&file);
-        let text = fs::read_to_string(path).unwrap();
-        let (comments, code): (Vec<&str>, Vec<&str>) =
-            text.lines().partition(|line| line.starts_with("//"));
-        let introduction = comments.join("\n");
-        let modules = code.iter().filter_map(|line| {
-            line.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')
-        });
-        for module in modules {
-            let named = [format!("`{module}`"), format!("[{module}]")];
-            assert!(named.iter().any(|name| introduction.contains(name)), "{file} lacks {module}");
-        }
-    }
-}
-
 /// The animation at the top of the README must match its script and be well-formed XML.
 /// `assets/update` creates it.
 #[test]

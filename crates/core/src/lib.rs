@@ -1,4 +1,4 @@
-//! A simulated cluster of Egalitarian Paxos replicas, and the analysis of its runs.
+//! A simulator of Egalitarian Paxos, with its scripts, recordings, lessons and challenges.
 //!
 //! Nothing in this package uses a clock, a thread, a file, a socket, or the order of a hash map, so
 //! the same inputs always produce the same outputs. The package `epaxos-tui` connects it to the
@@ -27,15 +27,12 @@
 
 #![warn(unreachable_pub)]
 
-// `sim` simulates a cluster. `script` is the command language for any cluster. `timeline` records and replays runs, and
-// creates branches.
-pub mod script;
-pub mod sim;
-pub mod timeline;
+pub mod script; // The script language: commands from the monitor's prompt, script files, scenarios and lessons
+pub mod sim; // The simulators: of scripts, of random runs with faults, and of latencies
+pub mod timeline; // The tree of runs: the run itself, alternative runs, and the cluster at any step of either
 
-// Teaching: `lesson` plays lessons, and `challenge` judges the moves of a learner.
-pub mod challenge;
-pub mod lesson;
+pub mod challenge; // Challenges: a start, a goal, and the moves with which a learner may reach it
+pub mod lesson; // Lessons: runs with explanations, and questions about the next step
 
 pub use self::script::{command::ScriptCommand, file::Script, session::Session};
 pub use self::sim::cluster::SimulatedCluster;

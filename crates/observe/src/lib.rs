@@ -8,11 +8,10 @@
 
 #![warn(unreachable_pub)]
 
-// `causality` orders the steps, and `text` has words and numbers as people write them.
-pub mod causality;
-pub mod control;
-pub mod events;
-pub mod metrics;
-pub mod network;
-pub mod text;
-pub mod view;
+pub mod causality; // The happened-before order of log entries, as vector clocks (Fidge; Mattern, 1988)
+pub mod control; // The control interface of a cluster, which scripts, the monitor and searches use
+pub mod events; // What a cluster reports, and the log and the trace that follow from it
+pub mod metrics; // The counters, rates and latencies of a run
+pub mod network; // What a user sets for a cluster: faults of links, load, speed, and filters for messages
+pub mod text; // Words and numbers as people read and write them
+pub mod view; // The state of a cluster as the monitor sees it, derived from the cluster's events

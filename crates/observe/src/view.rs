@@ -1,25 +1,25 @@
 //! The state of a cluster as the monitor sees it, derived from the cluster's events.
 
-mod blocking;
-pub mod breakpoint;
-pub mod component_search;
-mod critical_path;
-pub(crate) mod default_observer;
-pub(crate) mod deferred;
-pub mod edges;
-pub(crate) mod epoch_history;
-pub mod epochs;
-pub(crate) mod fields;
-pub mod in_flight;
-pub mod interference;
-pub mod members;
-pub(crate) mod message_index;
-pub(crate) mod past_conditions;
-mod past_faults;
-pub(crate) mod replica_view;
-pub(crate) mod silent_peers;
-pub mod wait;
-mod wait_cause;
+mod blocking; // Which decisions the execution of a committed instance needs at one replica
+pub mod breakpoint; // The breakpoint check of a single replica, which can stop before its next step
+pub mod component_search; // Tarjan's search for strongly connected components
+mod critical_path; // The critical path of a request: the periods that make up its client's wait, each with its cause
+pub(crate) mod default_observer; // The replica whose knowledge is shown if the user has not chosen one
+pub(crate) mod deferred; // The commands that a replica holds back, as the monitor sees them
+pub mod edges; // The edges of the execution graph, as one replica has it
+pub(crate) mod epoch_history; // What the monitor remembers of earlier epochs
+pub mod epochs; // The epochs of a cluster as the monitor sees them
+pub(crate) mod fields; // The fields that search terms such as `kind:Commit` are compared with
+pub mod in_flight; // The messages in flight: sent, but neither delivered nor lost
+pub mod interference; // Why two instances interfere: the cause of an edge in the dependency graph
+pub mod members; // The members of a cluster as the monitor sees them
+pub(crate) mod message_index; // An index of messages by their instance
+pub(crate) mod past_conditions; // The network conditions at earlier log entries
+mod past_faults; // The lost messages of each instance, and the replicas that were unavailable at earlier log entries
+pub(crate) mod replica_view; // The state of one replica as the monitor sees it, derived from the entries of its steps
+pub(crate) mod silent_peers; // Which of the replicas that a leader treats as silent really do not answer
+pub mod wait; // The parts of a client's wait, and their causes
+mod wait_cause; // The one deduction of why a replica lacks a decision, now or during an earlier period
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;

@@ -59,30 +59,24 @@
 
 #![warn(unreachable_pub)]
 
-// The `introduction` is a map. The other modules follow in reading order, from its `terms` on.
-pub mod introduction;
-pub mod terms;
+pub mod introduction; // How the protocol maps to this library
+pub mod terms; // The basic types: commands, instances, ballots, quorums and messages
 
-// The protocol: a `replica` handles each message by its `rules`, and tells of it in an `event`. Its timeouts follow from
-// `round_trips`. It executes commands in its `store`, and keeps its `state`, of which an `image` is a copy.
-pub mod event;
-pub mod image;
-pub mod replica;
-pub mod round_trips;
-pub mod rules;
-pub mod state;
-pub mod store;
+pub mod event; // Events: what an observer learns about a step, besides the messages sent
+pub mod image; // The state of a replica as plain data, for monitors and recordings
+pub mod replica; // The state of one replica, and `Replica::step`, through which every input enters
+pub mod round_trips; // The round-trip times from one replica to its peers
+pub mod rules; // The rules of the protocol, as a table of pure functions
+pub mod state; // The durable state of a replica, its journal, and how much of the log it retains
+pub mod store; // Conflicts, the order of execution, and the key-value store
 
-// Changes of the `membership`, after a check of their `feasibility`.
-pub mod feasibility;
-pub mod membership;
+pub mod feasibility; // Whether a change of the members could finish
+pub mod membership; // Changes of the members: a layer around the `Replica`, which knows only one epoch
 
-// Around a replica: a `host` lets it take steps, and a `node` decides what a host must.
-pub mod host;
-pub mod node;
+pub mod host; // Runs one step of a replica, and crashes and restarts it
+pub mod node; // A replica with its batching, its waiting clients, and the outputs that wait for the disk
 
-// `util` knows nothing of the protocol.
-pub mod util;
+pub mod util; // A hash, random numbers, and the thresholds that tests can lower
 
 pub use self::event::Reply;
 pub use self::host::Restartable;

@@ -18,19 +18,19 @@
 //! write. A busy node thus forms batches without waiting for them. It keeps requests that are likely to
 //! conflict out of the instance of the others.
 
-mod action;
-mod batcher;
-mod clients;
-mod epochs;
-mod gate;
-mod options;
-mod outbox;
-mod split;
-mod stragglers;
-mod sweeps;
-mod watch_queue;
-mod watches;
-mod withheld_votes;
+mod action; // What a node asks of the program around it
+mod batcher; // Collects waiting requests into batches
+mod clients; // The clients that wait for the answers of one replica
+mod epochs; // What the messages of a change say about the replica of a node, for the handshakes of its program
+mod gate; // The way of messages from the network to the replica
+mod options; // The options of a node
+mod outbox; // The outputs of a replica that wait until the changes before them are on the disk
+mod split; // Splits a batch, so that a conflict delays only the commands that have it
+mod stragglers; // Both sides of a takeover from a slow leader, for a replica in server mode
+mod sweeps; // Proposes a `Sweep` when most deduplication records belong to deleted keys
+mod watch_queue; // Watches: the keys with a prefix, and then the changes that this replica executes
+mod watches; // The methods of a node for watches and copies of the store
+mod withheld_votes; // Has other replicas recover the instances from whose recovery this one withholds
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -33,44 +33,44 @@
 //!
 //! `image`, `extent`, `invariants`, `deviations` and `first_release` serve monitors, recordings and tests.
 
-mod accept;
-mod ballots;
-mod catch_up;
-mod commit;
-mod contention;
-mod durable_store;
-mod epoch_end;
-mod epoch_start;
-mod first_release;
-mod hot_keys;
-mod image;
-mod incremental_snapshot;
-mod invariants;
-mod lagging;
-mod limits;
-mod missing_commits;
-mod options;
-mod paged_list;
-mod postponed_timers;
-mod pre_accept;
-mod recovery;
-mod reproposal;
-mod requests;
-mod restart;
-mod scans;
-mod server_mode;
-mod silent_peers;
-mod snapshot;
-mod state;
-mod state_size;
-mod store_copy;
-mod stored_state;
-mod stragglers;
-mod timers;
-mod truncation;
-mod unreachable_peers;
-mod unstored_changes;
-mod validation;
+mod accept; // The Accept phase (slow path): a majority votes on a value
+mod ballots; // Ballots: which requests and replies count, and what the sender of a refused request learns
+mod catch_up; // Catching up: a replica that has missed decisions fetches them from a replica that has them
+mod commit; // Commits, and the execution of committed instances
+mod contention; // What a replica knows about the conflicts that a new command would meet
+mod durable_store; // The key-value store with the outcomes of client requests, as it survives a crash
+mod epoch_end; // The end of an epoch: a sealed replica leads nothing, and decides what remains inside the cut
+mod epoch_start; // The beginning of an epoch
+mod first_release; // Every difference of the first release that is not a rule of its own
+mod hot_keys; // Defers the commands of a hot key, so that a chain of dependencies ends
+mod image; // Converts a replica to its image, and back
+mod incremental_snapshot; // A snapshot or a backup whose parts are read from the store while that goes on changing
+mod invariants; // Invariants of a single replica that hold after every step
+mod lagging; // Lagging replicas: those that have not executed instances that others have truncated
+mod limits; // Limits on the slots and `seq` values that a message may name
+mod missing_commits; // Asking: a replica whose execution stays blocked fetches the decision that it lacks
+mod options; // The configuration of a replica
+mod paged_list; // The pages of a long list, all as they were at the moment of one command
+mod postponed_timers; // Postponed timers under load
+mod pre_accept; // The PreAccept phase: the leader proposes attributes
+mod recovery; // Recovery: a replica decides an instance that another one left undecided
+mod reproposal; // Proposes the commands again that a leader has lost to a no-op
+mod requests; // Waiting clients, and the deduplication of repeated requests
+mod restart; // Crash and restart: which state survives, and how a replica rebuilds the rest
+mod scans; // Scans: their dependencies, and what a host needs to know to propose a sweep
+mod server_mode; // The rules that only a replica in server mode follows
+mod silent_peers; // Silent replicas: those that did not reply in time
+mod snapshot; // Snapshots: a lagging replica fetches the state of another replica, and continues from there
+mod state; // The parts of a replica's state
+mod state_size; // Whether a copy of the state fits into a budget
+mod store_copy; // A copy of the store at the moment of a list, which a host reads part by part for a backup
+mod stored_state; // The state of a replica that a host rebuilds from its journal
+mod stragglers; // Stragglers: replicas that work, but take seconds to decide an instance
+mod timers; // Timers: retransmissions, and the timeouts of the fast path and of recovery
+mod truncation; // Truncation: replicas report what they have executed
+mod unreachable_peers; // Unreachable replicas: those that the host has found dead, frozen or cut off
+mod unstored_changes; // The changes of the durable state that the host has not taken yet
+mod validation; // Validation: whether the leader of an instance may have committed its proposal on the fast path
 
 pub(crate) use self::contention::Contention;
 pub use self::durable_store::DurableStore;

@@ -1,8 +1,7 @@
-//! From commands to values: the `index` finds conflicts, `execution` orders one `component` at a time, and `kv` is the
-//! store.
+//! Conflicts, the order of execution, and the key-value store.
 
-pub mod component;
-pub mod execution;
-pub mod index;
-pub mod keys;
-pub mod kv;
+pub mod component; // The strongly connected component that an instance is executed in
+pub mod execution; // The order in which a replica executes committed instances
+pub mod index; // The conflict index: finds the instances that interfere with a command without reading the log
+pub mod keys; // Keys: a numeric id for each key in use, and tables with an entry for each key
+pub mod kv; // The replicated state: a key-value store

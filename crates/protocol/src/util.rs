@@ -1,5 +1,5 @@
-//! Functions and numbers that know nothing of the protocol: the hash `fnv`, the generator `rng`, and `thresholds`.
+//! A hash, random numbers, and the thresholds that tests can lower.
 
-pub mod fnv;
-pub mod rng;
-pub mod thresholds;
+pub mod fnv; // The FNV-1a hash
+pub mod rng; // Deterministic random numbers
+pub mod thresholds; // The sizes and counts at which a replica changes what it does

@@ -1,8 +1,7 @@
-//! What fills the cells of a terminal, without knowledge of the monitor: `text`, `glyphs`, the colours of a `theme`, an
-//! `area`, and the picture of a `graph`.
+//! Text, colours and the picture of a graph, as cells of a terminal.
 
-pub mod area;
-pub mod glyphs;
-pub(crate) mod graph;
-pub mod text;
-pub mod theme;
+pub mod area; // Areas of the screen, and their division
+pub mod glyphs; // The special characters of the screens
+pub(crate) mod graph; // The picture of the dependency graph
+pub mod text; // Text that fits into columns
+pub mod theme; // Themes, which map roles to styles

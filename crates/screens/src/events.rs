@@ -1,4 +1,4 @@
-//! Gives each event to the part of the monitor that it concerns.
+//! Routes keys, clicks and reports to the prompt, the panes or the model.
 
 mod keys;
 mod mouse;

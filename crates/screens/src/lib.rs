@@ -32,26 +32,22 @@
 
 #![warn(unreachable_pub)]
 
-// What the user can say: each `command` has a row in a table, and may have keys. `input` has the keys themselves.
-pub mod command;
-pub mod input;
-mod key_route;
+pub mod command; // The commands of the prompt
+pub mod input; // Key and mouse events
+mod key_route; // Where keys go at the moment
 
-// The `model` has the runs, and performs actions on them. For a screen reader or a pipe, `plain` prints it.
-pub mod model;
-mod plain;
+pub mod model; // The state of the monitor, and what changes it
+mod plain; // The monitor as lines of text, for screen readers and pipes
 
-// The `picture`: `panes` consist of `widgets` and `cells`, and `screens` arranges them. The `chrome` surrounds them.
-pub mod cells;
-pub mod chrome;
-pub mod panes;
-pub mod picture;
-pub mod screens;
-pub mod widgets;
+pub mod cells; // Text, colours and the picture of a graph, as cells of a terminal
+pub mod chrome; // Draws the header, the player, the prompt and the key bar around the panes
+pub mod panes; // Logs, graph, counters, trace and all other panes
+pub mod picture; // Pictures of the screen, as text and as SVG
+pub mod screens; // The layouts of the panes, and the focus
+pub mod widgets; // The interface of a pane, and the parts that several panes use
 
-// The `app` is the model with its screen, and `events` passes input on to it.
-pub mod app;
-mod events;
+pub mod app; // The monitor with its screen: the prompt, windows, and the execution of actions
+mod events; // Routes keys, clicks and reports to the prompt, the panes or the model
 
 pub use self::app::App;
 pub use self::app::screen_event::ScreenEvent;

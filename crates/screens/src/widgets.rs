@@ -1,13 +1,11 @@
-//! The parts that several panes and the chrome use: `draw` has pieces of pictures, and `prose` the same for a web page.
-//! A `list` scrolls, the `prompt` edits a line, and an `overlay` is a window.
-//! The trait in `pane` is what all panes have in common.
+//! The interface of a pane, and the parts that several panes use.
 
-pub mod draw;
-pub(crate) mod draw_context;
-pub(crate) mod frame;
-pub(crate) mod list;
-pub mod overlay;
-pub(crate) mod pane;
-pub(crate) mod pane_context;
-pub(crate) mod prompt;
-pub mod prose;
+pub mod draw; // Drawing helpers that all panes and windows use
+pub(crate) mod draw_context; // What drawing reads: the displayed run, and the surface on which it is shown
+pub(crate) mod frame; // The frame that is being drawn: its cells, and what a front end needs beside them
+pub(crate) mod list; // The selection and the scroll position of a list
+pub mod overlay; // The windows above the panes: the palette, the output of a command, and the answer to a question
+pub(crate) mod pane; // The interface of a pane
+pub(crate) mod pane_context; // All that a pane may change outside itself: what is selected, and what the screen shows
+pub(crate) mod prompt; // The input line for commands
+pub mod prose; // Text and offers without a place, for a front end that wraps text and has controls of its own

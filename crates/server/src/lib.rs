@@ -34,22 +34,18 @@
 
 #![warn(unreachable_pub)]
 
-// `replica` runs one replica. `net` is its gRPC transport, and `admission` decides which peers it accepts.
-pub mod admission;
-pub mod net;
-pub mod replica;
+pub mod admission; // Which peers a replica accepts, by their handshakes
+pub mod net; // gRPC between replicas, and from clients to replicas
+pub mod replica; // One replica on a tokio runtime, which communicates over gRPC
 
-// `storage` keeps its state in files, and `security` issues and checks certificates. It reports a `version`.
-pub mod security;
-pub mod storage;
-pub mod version;
+pub mod security; // Mutual TLS: certificates, and what their owners may do
+pub mod storage; // The stored state of a replica
+pub mod version; // The version that the replicas of this process report
 
-// `client` calls a cluster. `world` gives clients and replicas their connections, files and random numbers.
-pub mod client;
-pub mod world;
+pub mod client; // Clients of one replica and of a whole cluster, for tools
+pub mod world; // Tasks, sockets, files and random numbers, which the simulation replaces
 
-// `live` is the cluster of a monitor: in this process, or in others.
-pub mod live;
+pub mod live; // The cluster of a monitor or a script
 
 pub use self::client::{ClientError, ClusterClient, NamedClient};
 pub use self::net::listen::ListenAddress;

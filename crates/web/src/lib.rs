@@ -14,21 +14,17 @@
 
 #![warn(unreachable_pub)]
 
-// The modules in reading order: `host`, `keys`, `screen` and `words` speak to the browser. A `run` is an app with
-// its cluster, and `effects` are its downloads and copies. The `visit` has the runs. `opening`, `progress`
-// and `wins` act on it, and read the `storage`.
-
-mod effects;
-mod history;
-mod host;
-mod keys;
-mod opening;
-mod outline;
-mod progress;
-mod run;
-mod screen;
-mod storage;
-mod wins;
+mod effects; // The effects that leave the page: copied text and downloads
+mod history; // The run of the visitor, and the earlier ones to which the browser can go back
+mod host; // The functions of `page/host.js`
+mod keys; // Converts the keys of a browser
+mod opening; // Opens links and files
+mod outline; // Describes the text and the offers of the screen for `page/words.js`, and finds the offer of a button
+mod progress; // Keeps the progress in lessons in the storage of the browser, which all tabs share
+mod run; // An app with its cluster, and the time for both
+mod screen; // Draws the panes, and describes their rows as runs of text for `page/panes.js`
+mod storage; // Reads what the browser has stored
+mod wins; // Keeps the winning runs in the storage of the browser, which all tabs share
 
 use std::time::Duration;
 

@@ -2,45 +2,27 @@
 //!
 //! A [`Checker`] receives the steps of all replicas of one cluster, and compares them with the
 //! guarantees of EPaxos. It does not depend on replicas or networks, so it checks simulations, live
-//! clusters and recorded traces alike. The core checks the invariants of a single replica
+//! clusters and recorded traces alike. The protocol checks the invariants of a single replica
 //! (`Replica::check_invariants`). This module checks properties that involve several replicas, or
 //! one replica at different times.
-//!
-//! | file | content |
-//! |---|---|
-//! | `client_history.rs`, `compare_and_set.rs` | a linear order of the calls, or the call without one |
-//! | `closure.rs` | whether an instance is executed after all its dependencies |
-//! | `consensus.rs` | decisions, and the ballots that lead to them |
-//! | `decisions.rs` | the checks that remain possible if only a part of a run is visible |
-//! | `epochs.rs` | changes of the members |
-//! | `execution.rs` | the order of execution, and its results |
-//! | `history.rs` | the requests of clients, and the replies to them |
-//! | `linearization.rs` | whether a single store could have given these replies |
-//! | `local.rs` | what one replica has decided and executed |
-//! | `property.rs` | the properties, and their descriptions |
-//! | `recorded.rs` | reading a recorded trace |
-//! | `run.rs` | the events of a cluster, with or without gaps |
-//! | `serialization.rs` | a linear order of calls that access several keys |
-//! | `violation.rs` | the violations found |
-//! | `visibility.rs` | whether interfering decisions depend on each other |
 
-pub mod client_history;
-mod closure;
-mod compare_and_set;
-mod consensus;
-mod decisions;
-mod epochs;
-mod execution;
-pub mod fact;
-pub mod history;
-pub mod linearization;
-mod property;
-pub mod recorded;
-mod replica_history;
-mod run;
-mod serialization;
-mod violation;
-mod visibility;
+pub mod client_history; // What clients have observed, with the evidence for the verdict on it
+mod closure; // Checks that a replica executes an instance after all its dependencies
+mod compare_and_set; // The search for a linear order of a history with conditional writes, as Jepsen records them
+mod consensus; // Checks decisions and the ballots that lead to them
+mod decisions; // Checks the decisions of a run of which only a part is visible
+mod epochs; // Checks the changes of the members
+mod execution; // Checks the order in which replicas execute the decided instances, and the results
+pub mod fact; // The facts that the checker uses: the parts of a run that the properties refer to
+pub mod history; // The history of requests and replies, for the check of linearizability
+pub mod linearization; // The search for a linear order of the operations on one key
+mod property; // The properties that every run must have, and their descriptions
+pub mod recorded; // Reading a trace of JSON lines (`docs/reference/trace.md`), and checking it
+mod replica_history; // What one replica has decided and executed, as the checker of executions follows it
+mod run; // Checks the events of a cluster, as far as they are visible
+mod serialization; // The search for a linear order of calls that access several keys
+mod violation; // Violations of properties
+mod visibility; // Checks that interfering decisions depend on each other
 
 use crate::check::client_history::ClientHistory;
 use crate::check::epochs::{EpochChecks, Epochs};

@@ -5,54 +5,44 @@
 //! explains them in one short paragraph. Each clause links to its evidence, if the user can open
 //! it. The module never guesses: if the event log no longer keeps an entry, the answer says so.
 //!
-//! - [`question`]: the questions.
-//! - [`answer`](mod@answer): the answers.
-//! - `evidence.rs`: finds the evidence in the event log.
-//! - `attempt.rs`: the replies that a replica has received in a ballot that it started.
-//! - [`sentence()`]: describes one entry of the event log in one sentence.
-//! - `standing.rs`: who tries to decide an instance now, and who could take over.
-//! - `wait.rs`: the words for what a client waits for; `timed.rs`: what a monitor adds to an answer.
-//! - [`Story`]: the short form of the answers about one instance, told while it happens.
-//! - The other files each answer one kind of question.
-//!
 //! The module is pure. An answer reads the history of the instances involved and at most a few
 //! thousand entries of the event log, however long the log is, so a screen can compute it for every
 //! frame.
 
-pub mod answer;
-pub mod question;
+pub mod answer; // Answers: a list of clauses, most with a link to their evidence
+pub mod question; // The questions, and the suggested question for an instance
 
-mod attempt;
-mod ballot;
-mod content;
-mod deferred;
-mod dependency;
-mod epoch_end;
-mod evidence;
-mod execution;
-mod ignored;
-mod inferred;
-mod known_conflicts;
-mod membership;
-mod membership_step;
-mod message;
-mod noop;
-mod open_request;
-mod order;
-mod other_epochs;
-mod path;
-mod phrase;
-mod progress;
-mod replica;
-mod request_times;
-mod rule;
-mod sentence;
-mod seq;
-mod slow_path;
-mod split;
-mod story;
-mod undecided;
-mod wait;
+mod attempt; // The state of an attempt to decide an instance
+mod ballot; // Explains the ballot of an instance: which replica started a recovery, and when
+mod content; // Phrases about the content of messages and the results of commands
+mod deferred; // Explains why a leader holds commands back
+mod dependency; // Explains why one instance depends on another, or why it does not
+mod epoch_end; // Explains what the end of an epoch means for an instance
+mod evidence; // Finds evidence in the event log: the entries about an instance, and the fate of a message
+mod execution; // Explains why an instance is not executed, or when it was
+mod ignored; // Explains why a replica ignored a message
+mod inferred; // Describes the steps of replicas of another implementation, and answers questions about them
+mod known_conflicts; // Explains why a replica listed a dependency or chose a `seq` in a proposal or a reply
+mod membership; // Explains where a replica stands in a change of the members, and for whom it waits
+mod membership_step; // Phrases for the steps of a change of the members: its inputs, messages, events and its timer
+mod message; // Explains what happened to a message
+mod noop; // Explains why an instance is a no-op
+mod open_request; // States briefly why a client's request has no answer yet
+mod order; // Explains why one instance is executed before another
+mod other_epochs; // Answers a question that reaches outside the latest epoch
+mod path; // Explains the path on which an instance was decided
+mod phrase; // Phrases that several answers share
+mod progress; // Explains why an instance is not decided, or why a replica does not know the decision
+mod replica; // Explains why a replica is behind the others, or else why its clients wait
+mod request_times; // The critical path of a command, above an answer
+mod rule; // Explains which rule a recovery applied, and on what evidence
+mod sentence; // Describes one entry of the event log in one sentence
+mod seq; // Explains the `seq` of an instance
+mod slow_path; // Explains why a command leader took the slow path
+mod split; // Explains why a leader has split a batch
+mod story; // The story of one instance: a short sentence for each turning point from its proposal to its execution
+mod undecided; // Where an undecided instance stands: who tries to decide it, at which stage, and who could take over
+mod wait; // The words for what a client waits for: its causes, and the parts of its critical path
 
 use crate::explain::answer::{Answer, AnswerBuilder};
 use crate::explain::evidence::Evidence;

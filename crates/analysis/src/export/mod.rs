@@ -15,20 +15,20 @@
 //! longer keeps and what exceeds the limits of the reading program. Each format states how much is
 //! missing.
 
-mod components;
-mod csv;
-mod dot;
-mod figure;
-mod file_name;
-mod graph;
-pub mod history;
-pub mod html;
-mod mermaid;
-mod shiviz;
-pub mod space_time;
-mod svg;
-mod text;
-pub mod trace;
+mod components; // The components of the instances in an exported graph
+mod csv; // The counters as comma-separated values: one row per counter, one column per replica, and a total
+mod dot; // The dependency graph for Graphviz, with every edge
+mod figure; // Figures for print: black on white, in a standard font
+mod file_name; // Keeps a file from getting the name of another format
+mod graph; // The dependency graph, as far as any replica knows it
+pub mod history; // The calls of the clients as a figure
+pub mod html; // A run as one web page that needs no network
+mod mermaid; // A sequence diagram for Mermaid: delivered messages, lost messages and messages in flight
+mod shiviz; // A log for ShiViz: each entry with its vector clock, on two lines
+pub mod space_time; // The space-time diagram for a slide
+mod svg; // The dependency graph as a self-contained picture
+mod text; // Readable text for one line of a file
+pub mod trace; // The trace as text, with the time of each line and the gap since the line above
 
 use std::fmt;
 

@@ -3,20 +3,13 @@
 //! A challenge is a text file in the form of a [lesson](crate::lesson). Only the steps of a run decide
 //! whether it is solved, so every way to the goal counts, and a recording proves it.
 //! `docs/teach/write-a-challenge.md` explains how to write one.
-//!
-//! - `goal`: the parts of a goal, and its near misses.
-//! - `moves`: the moves that a challenge allows.
-//! - `parse`: parses the text.
-//! - [`attempt`]: makes moves, and judges them.
-//! - [`real_rule`]: repeats them with the rule that the challenge has removed.
-//! - `check`: verifies a challenge for its author.
 
-pub mod attempt;
-mod check;
-mod goal;
-mod moves;
-mod parse;
-pub mod real_rule;
+pub mod attempt; // An attempt at a challenge: the run so far, and what it has achieved
+mod check; // Verifies a challenge for its author, and a learner's run for a teacher
+mod goal; // The parts of a goal and its near misses, in the terms of `expect`, `find` and the checker
+mod moves; // The moves that a challenge allows
+mod parse; // Parses the text of a challenge
+pub mod real_rule; // Repeats an attempt with the rule that its challenge has removed, to find where that rule acts
 
 use crate::challenge::goal::GoalPart;
 use crate::challenge::moves::AllowedMove;

@@ -3,21 +3,14 @@
 //! A lesson is a readable text file. Its commands belong to the script language and run in the
 //! simulator. The run must satisfy the expectations of the lesson, including those below the
 //! choices of its questions. `docs/teach/write-a-lesson.md` explains how to write a lesson.
-//!
-//! - `parse`: parses the text, before anything runs.
-//! - `markup`: lists and emphasis in the text.
-//! - `near_miss`: finds prose that was meant as something else.
-//! - [`expectation`]: claims about the run.
-//! - [`side_pane`]: the panes beside a lesson.
-//! - [`play`]: plays a lesson step by step and checks it.
 
-pub mod expectation;
-mod markup;
-pub(crate) mod parse;
-pub mod play;
-mod saved_answers;
-pub mod side_pane;
-pub(crate) mod typos;
+pub mod expectation; // Expectations: claims of a lesson about its run
+mod markup; // The part of Markdown that the text of a lesson may use: lists, subheadings, bold, italics and code
+pub(crate) mod parse; // Parses the text of a lesson
+pub mod play; // Plays a lesson step by step, and checks its expectations
+mod saved_answers; // Finds the choice of a saved answer
+pub mod side_pane; // The panes that a lesson names, to be shown beside its text
+pub(crate) mod typos; // Finds lines of prose that their author probably meant as an expectation, a setting or a command
 
 use crate::lesson::expectation::Expectation;
 use crate::lesson::side_pane::SidePane;

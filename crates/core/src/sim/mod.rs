@@ -6,18 +6,18 @@
 //! run with a violation as a script for [`cluster`]. [`closed_loop`] measures latencies in virtual
 //! time.
 
-pub mod closed_loop;
-pub mod cluster;
-pub mod counter;
-pub mod coverage;
-mod modes;
-pub mod plan;
-pub mod replicas;
-pub mod rule_pairs;
-pub mod schedule;
-pub mod shrink;
-pub mod simulation;
-pub mod steady_load;
+pub mod closed_loop; // Clients in a closed or an open loop, in virtual time
+pub mod cluster; // A cluster of replicas in one thread
+pub mod counter; // The counters of simulated runs
+pub mod coverage; // Counts what simulated runs have covered
+mod modes; // Counts the runs of each mode, and how often the rules of replicas in server mode have made a difference
+pub mod plan; // The conditions of a simulated run: its cluster, load and faults
+pub mod replicas; // The replicas of a simulated cluster, each with its host state
+pub mod rule_pairs; // Counts pairs of a recovery rule and a way to forget
+pub mod schedule; // The actions of a simulated run
+pub mod shrink; // Reduces a run with a violation to the actions that are necessary for it
+pub mod simulation; // One random run with faults, for `epaxos-tui sim`
+pub mod steady_load; // Progress under a load that does not end
 
 /// Advice for the user of a long search, if this build is not optimized.
 pub const SLOW_BUILD: Option<&str> = if cfg!(unoptimized) {

@@ -21,20 +21,20 @@
 //!   answered, and all stores are equal. If a replica abstains from a recovery, the simulator proposes a command that
 //!   depends on the instance. A replica whose memory limit is filled by such instances cannot, and excuses the run.
 
-mod background_work;
-mod disks;
-mod frozen_messages;
-mod in_flight;
-mod lasting_faults;
-mod late_rounds;
-mod machine;
-mod member_lists;
-mod membership;
-mod outputs;
-mod processes;
-mod random_actions;
-mod server_mode;
-mod settling;
+mod background_work; // Disk writes, batches and releases of a run with disks
+mod disks; // The simulated disk of a replica
+mod frozen_messages; // Decides which messages in flight are frozen
+mod in_flight; // The messages in flight of a simulated run
+mod lasting_faults; // The phase in which a majority must make progress although faults last
+mod late_rounds; // Plays a `LateRound`: some messages stay frozen while the rest of the cluster runs far ahead
+mod machine; // One machine of a simulated cluster: a node, its disk, and what the simulator expects of both
+mod member_lists; // The lists of members that a random run has requested, and the states with which they began
+mod membership; // Lost disks and changes of the members in a random run
+mod outputs; // Drives the nodes, and carries out their actions
+mod processes; // What the process of a replica in server mode does besides the steps of the protocol
+mod random_actions; // Chooses the next action of a simulated run at random, as its plan specifies
+mod server_mode; // Which replicas of a run are in server mode, and the habits of their processes
+mod settling; // The settling phase of a run: the faults have ended, and the cluster must finish all work
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

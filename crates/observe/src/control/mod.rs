@@ -1,32 +1,19 @@
 //! The control interface of a cluster, which scripts, the monitor and searches use.
 //!
-//! * [`cluster`] is the interface: every kind of cluster implements it, live, simulated, or of
-//!   another implementation under test. [`error`] lists the reasons why a cluster refuses a command.
-//! * [`pending_input`] names the deliveries and timers that a user can trigger.
-//! * [`gate`] holds the messages that have reached a replica, and [`delays`] measures their delays.
-//!   The rules are those of [`NetworkConditions`](crate::network::conditions::NetworkConditions).
-//!   [`node_gate`] puts such a gate in front of a node.
-//! * [`stepwise`] orders messages and timers in clusters that advance only on command. [`free_run`]
-//!   lets such a cluster continue by itself.
-//! * [`load`] generates the commands that a cluster proposes by itself, and [`burst`] those of a burst.
-//! * [`proposals`] is the record of the user's open proposals.
-//! * [`request`] contains the messages between a screen and a cluster, and [`backlog`] measures the
-//!   delay of the screen.
-//!
 //! This module has no clock and no I/O; the cluster provides both.
 
-pub mod backlog;
-pub mod burst;
-pub mod cluster;
-pub mod delays;
-pub mod error;
-pub mod free_run;
-pub mod gate;
-pub mod load;
-pub mod members;
-pub mod node_gate;
-pub mod pending_input;
-pub mod proposals;
-pub mod request;
-pub mod serving;
-pub mod stepwise;
+pub mod backlog; // Measures how far the monitor lags behind the reports of a cluster
+pub mod burst; // The writes of a burst
+pub mod cluster; // The interface of a cluster that scripts can control, live or simulated
+pub mod delays; // The delays of the messages at a gate
+pub mod error; // The errors of the control interface
+pub mod free_run; // Lets a stepped cluster run by itself for a while
+pub mod gate; // Holds, delays, drops and duplicates the messages that reach a replica
+pub mod load; // Generates the commands of a load
+pub mod members; // Turns `replace` and `resize` into the steps that a cluster takes
+pub mod node_gate; // The gate of a node under the control of a user
+pub mod pending_input; // The inputs that a user can trigger: deliveries and timers
+pub mod proposals; // The record of the user's open proposals
+pub mod request; // The messages between a user interface and its cluster: requests to the cluster, and reports from it
+pub mod serving; // What a live cluster needs from the executor of a monitor's requests, whose language it does not know
+pub mod stepwise; // Clusters in which messages move and time passes only on command

@@ -1,17 +1,17 @@
 //! The run, its branches, and the displayed position.
 
-pub(crate) mod actions;
-pub(super) mod bookmarks;
-pub(crate) mod branch_execution;
-pub(crate) mod branches;
-pub(super) mod breakpoints;
-pub(crate) mod clocks;
-pub(crate) mod comparison;
-pub(crate) mod export;
-pub(crate) mod replay;
-pub(crate) mod replay_jobs;
-pub(crate) mod travel;
-pub(crate) mod viewpoint;
+pub(crate) mod actions; // Performs the actions that go to another step, or work with branches
+pub(super) mod bookmarks; // The bookmarks of a run, as its chapters
+pub(crate) mod branch_execution; // Executes commands while a replay is shown, on the simulated cluster
+pub(crate) mod branches; // Starts and deletes branches
+pub(super) mod breakpoints; // Breakpoints belong to the user, and not to a position of the run
+pub(crate) mod clocks; // Lets time pass in a running branch, in the picture and in the charts
+pub(crate) mod comparison; // Lists the branches, and compares two of them side by side
+pub(crate) mod export; // Makes the text of an export or of a saved run, in a task
+pub(crate) mod replay; // A position of a branch in the simulator, and the live cluster behind it
+pub(crate) mod replay_jobs; // The jobs that replay steps
+pub(crate) mod travel; // Time travel
+pub(crate) mod viewpoint; // What the user looks at, so that the monitor can take back a key that was meant as a letter
 
 use std::collections::BTreeMap;
 use std::ops::Range;

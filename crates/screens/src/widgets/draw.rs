@@ -1,23 +1,23 @@
 //! Drawing helpers that all panes and windows use.
 
-pub(crate) mod answer;
-pub(crate) mod clock;
-pub(crate) mod command_name;
-pub(crate) mod counts;
-pub(crate) mod dependencies;
-pub(crate) mod fault_advice;
-pub(crate) mod instance;
-pub(crate) mod legend;
-pub(crate) mod markup;
-pub(crate) mod members;
-pub(crate) mod offers;
-pub(crate) mod phases;
-pub(crate) mod prompt_hints;
-pub mod reason;
-pub(crate) mod selection_offers;
-pub(crate) mod story;
-mod values;
-pub(crate) mod welcome;
+pub(crate) mod answer; // The text of an answer, with a selected clause, and the offers of other questions
+pub(crate) mod clock; // Times as the user has seen them pass
+pub(crate) mod command_name; // The name of an instance's commands in the picture of the cluster
+pub(crate) mod counts; // The counters of the replicas, as all tables show them
+pub(crate) mod dependencies; // The dependencies of an instance as text
+pub(crate) mod fault_advice; // A sentence about a fault that stops the cluster or a replica
+pub(crate) mod instance; // An instance as plain text, for the clipboard
+pub(crate) mod legend; // Legends on an edge of a pane's frame
+pub(crate) mod markup; // Lays out the text of a lesson's author, with its lists and its emphasis
+pub(crate) mod members; // How several panes show a change of the members
+pub(crate) mod offers; // Draws offers, and registers them for clicks
+pub(crate) mod phases; // How several panes show phases
+pub(crate) mod prompt_hints; // What the empty prompt suggests
+pub mod reason; // The reasons for the states of instances and replicas, in words
+pub(crate) mod selection_offers; // What the selected replica, message or link offers, and what a person can try next
+pub(crate) mod story; // The lines of a story, in the rows that a pane or the stage has for them
+mod values; // The key and the values of the writes that the screen offers
+pub(crate) mod welcome; // The first screen: what this is, and a few things to do with an empty cluster
 
 use ratatui::layout::{Alignment, Rect};
 use ratatui::text::{Line, Span};

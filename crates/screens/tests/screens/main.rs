@@ -1,16 +1,16 @@
 //! Tests of the monitor without a terminal: its pictures, keys, clicks and commands.
 
-mod appearance;
-mod commands;
-mod cost;
-mod course;
-mod front_ends;
-mod graph;
-mod input;
-mod metrics;
-mod panes;
-mod random_runs;
-mod time_travel;
+mod appearance; // Rules for all screens: sizes, colours and readable text
+mod commands; // The prompt and its commands
+mod cost; // The work of a feature grows no faster than its job
+mod course; // Lessons, challenges and the first steps of a newcomer
+mod front_ends; // The monitor in a pipe and in a web page
+mod graph; // The dependency graph and the execution order
+mod input; // Keys, clicks and offers
+mod metrics; // The charts and the counters
+mod panes; // What each pane shows
+mod random_runs; // What the screens claim during random runs, compared with the steps
+mod time_travel; // The player, the past and branches
 
 /// Compares a text with its file in `snapshots`.
 macro_rules! assert_snapshot {

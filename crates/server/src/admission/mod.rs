@@ -28,13 +28,13 @@
 //! `Peers` makes all these decisions, and has no I/O: see `verdicts`, `checks`, `founding` and `changes`. This
 //! file only shares it between tasks, and carries out its effects. `metadata` converts what it reads and says.
 
-mod changes;
-mod checks;
-mod founding;
-mod metadata;
-mod peers;
-mod roll_call;
-mod verdicts;
+mod changes; // Keeps the handshakes of a replica in step with its members
+mod checks; // Which peers a replica accepts
+mod founding; // How replicas with empty data directories found a cluster
+mod metadata; // Converts between the metadata of a handshake and what `Peers` reads and says
+mod peers; // What a replica knows about its peers, and what follows from it
+mod roll_call; // The roll call before a new cluster: every member must answer twice
+mod verdicts; // The steps of a handshake: a peer calls, answers, or objects
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,11 +1,11 @@
 //! Clients of one replica and of a whole cluster, for tools. Their requests have a name and a number, so
 //! they can repeat them safely.
 
-mod cluster;
-mod discovery;
-mod failover;
-pub mod members;
-pub mod status;
+mod cluster; // A client of a whole cluster, which follows its members
+mod discovery; // Finds the present members of a cluster, from addresses that may be outdated
+mod failover; // A request that moves to other replicas until one answers
+pub mod members; // Leads a cluster to the members of a goal
+pub mod status; // Asks all members of a cluster whether they serve
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;

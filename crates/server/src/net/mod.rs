@@ -5,16 +5,16 @@
 //! (`link`). Messages that arrive on the streams of other replicas, and requests of clients, go
 //! to the replica's single input queue ([`server`]). This module makes no protocol decisions.
 
-pub mod client;
-mod codec;
-pub mod formats;
-mod limited_list;
-pub mod listen;
-pub(crate) mod monitor;
-pub mod peers;
-pub mod reserved_port;
-pub mod server;
-pub mod service;
+pub mod client; // A client's connection to one replica
+mod codec; // The gRPC codec
+pub mod formats; // The encodings of messages, stored commands and backups
+mod limited_list; // Stops decoding a batch that has too many commands, and a transaction that has too many parts
+pub mod listen; // The addresses at which a process accepts connections
+pub(crate) mod monitor; // Sessions of monitors in other processes: the Monitor service, and its client
+pub mod peers; // The streams between replicas, and whether they work
+pub mod reserved_port; // Reserves a loopback port for a server that starts later, perhaps in another process
+pub mod server; // The gRPC services of a replica
+pub mod service; // Access control, limits, deadlines and health of the gRPC services
 
 /// The code that `build.rs` generates from `proto/`.
 mod wire {

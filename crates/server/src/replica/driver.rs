@@ -1,19 +1,19 @@
 //! The event loop of one replica. It waits for inputs, passes them to its
 //! [node](epaxos_protocol::node), and carries out the node's actions.
 
-mod control;
-mod flow;
-mod hedges;
-mod lag;
-mod members;
-mod monitors;
-mod operation;
-mod periodic;
-mod reports;
-mod status;
-mod stragglers;
-mod sweeps;
-mod watchers;
+mod control; // The control operations of users and scripts on one replica and its gate
+mod flow; // Flow control of a replica in its own process
+mod hedges; // Hedged requests: a client that gets no answer in time sends the same request to a further replica
+mod lag; // Whether a replica is current: it has executed and stored what its peers had a few seconds ago
+mod members; // Lets the links and the handshakes follow the members
+mod monitors; // Which monitor has disturbed the replica, and the end of the disturbances of one that is gone
+mod operation; // The control operations that an event loop executes for users and scripts
+mod periodic; // The rounds of a replica in its own process
+mod reports; // Passes the reports of a node to its subscribers, and stops it at breakpoints
+mod status; // The state of the replica for health checks and metrics
+mod stragglers; // Keeps a slow minority from delaying the majority
+mod sweeps; // Proposes compactions, and does the work of a large sweep or compaction between other inputs
+mod watchers; // Passes the updates of a node's watches to their streams
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

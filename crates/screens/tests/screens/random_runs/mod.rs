@@ -1,5 +1,5 @@
 //! What the screens claim during random runs, compared with the steps.
 
-pub mod colours_and_sentences;
-pub mod generator;
-pub mod header_and_preview;
+pub mod colours_and_sentences; // No colour, sentence or notation contradicts the cluster
+pub mod generator; // Seeded runs with faults and changes of the members, played through the screens
+pub mod header_and_preview; // The header, the preview and the stage agree with the steps
