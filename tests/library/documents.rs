@@ -132,12 +132,12 @@ fn pages_in(folder: &Path) -> Vec<PathBuf> {
 /// The folders of `docs`.
 const FOLDERS: [&str; 5] = ["learn", "teach", "operate", "reference", "internals"];
 
-/// Returns the Markdown files at the top and in `docs/`.
+/// Returns the Markdown files at the top, in `assets/` and in `docs/`.
 fn pages() -> impl Iterator<Item = PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let docs = root.join("docs");
     let folders = FOLDERS.map(|folder| docs.join(folder));
-    [root.to_owned(), docs].into_iter().chain(folders).flat_map(|folder| pages_in(&folder))
+    [root.to_owned(), root.join("assets"), docs].into_iter().chain(folders).flat_map(|folder| pages_in(&folder))
 }
 
 /// Each link between files must name an existing file and, if it names a heading, an existing

@@ -8,6 +8,8 @@
 //! The module is pure. An answer reads the history of the instances involved and at most a few
 //! thousand entries of the event log, however long the log is, so a screen can compute it for every
 //! frame.
+//!
+//! Stored lessons quote this text, so do not reword it.
 
 pub mod answer; // Answers: a list of clauses, most with a link to their evidence
 pub mod question; // The questions, and the suggested question for an instance

@@ -1,4 +1,6 @@
 //! The output of the commands that only print.
+//!
+//! Stored lessons quote this text, so do not reword it.
 
 use crate::script::command::{Inspection, ScriptCommand};
 use crate::script::load;

@@ -1,5 +1,7 @@
 //! The trace: one line per event, as text or JSON. `docs/reference/trace.md` lists the names, and
 //! [`schema`](crate::text::schema) defines them for programs.
+//!
+//! Stored lessons quote this text, so do not reword it.
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,4 +1,7 @@
 //! The names and phrases in stored files of earlier releases: scripts, key files, traces, recordings and lessons.
+//!
+//! The lists of phrases are closed. The lines that lessons quote are a stored format, and are no longer reworded; see
+//! `docs/reference/formats.md`.
 
 /// The kind of thing that a name stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

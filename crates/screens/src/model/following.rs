@@ -7,7 +7,7 @@ pub(crate) mod actions;
 
 /// A position among entries that keep arriving.
 pub(crate) trait Following {
-    /// Sets whether it follows. The released lists keep this in a public field.
+    /// Sets whether it follows.
     fn set_following(&mut self, follow: bool);
 
     /// Stays at the present entry.
