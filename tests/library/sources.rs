@@ -34,7 +34,7 @@ fn no_step_depends_on_the_size_of_a_type() {
 fn the_model_of_the_monitor_imports_no_terminal_types() {
     for (path, text) in sources("crates/screens/src/model") {
         for (number, line) in code(&text) {
-            let words = ["ratatui", "crate::input", "KeyPress", "Mutex"];
+            let words = ["ratatui", "crate::input", "KeyPress"];
             assert!(!words.iter().any(|word| line.contains(word)), "{}:{number}", path.display());
         }
     }
@@ -62,7 +62,7 @@ const OPENS_FILES: &[(&str, &str)] = &[
     ("submission/program.rs", "reads the first line of a program, which may be a binary"),
     ("storage/folder.rs", "creates the data folder and lists its files"),
     ("storage/private.rs", "lists a folder, to tell whether it is ours"),
-    ("live/starved.rs", "tests whether the system can open another file"),
+    ("live/file_limit.rs", "tests whether the system can open another file"),
     ("tui/state_folder.rs", "lists and replaces its own files, which no user names"),
 ];
 

@@ -10,7 +10,7 @@
 //!
 //! 1. `seal`: a majority stops voting in new slots. It agrees on the next members, and on a *cut* that
 //!    contains every slot in which a command can still be committed.
-//! 2. The replica decides and executes the cut (`replica/draining.rs`).
+//! 2. The replica decides and executes the cut (`replica/epoch_end.rs`).
 //! 3. `start`: the next epoch begins with the resulting store, and an empty log.
 //!
 //! This file routes the inputs. A [`Restartable`](crate::host::Restartable) runs the layer, and `docs/internals/membership.md` has

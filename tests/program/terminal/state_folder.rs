@@ -169,7 +169,7 @@ fn a_panic_of_the_screen_keeps_the_run_and_the_history() {
     let mut terminal = Terminal::open(120, 40);
     let folder = terminal.home.path().join("epaxos-tui");
     terminal.keys(&format!(
-        "PANIC_STATE={} '{}' --exact terminal::remembered::panicking_monitor --ignored --nocapture\r",
+        "PANIC_STATE={} '{}' --exact terminal::state_folder::panicking_monitor --ignored --nocapture\r",
         folder.display(),
         env::current_exe().unwrap().display()
     ));

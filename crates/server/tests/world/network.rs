@@ -1,6 +1,6 @@
 //! Hosts and the connections between them, in memory.
 //!
-//! A connection behaves like one of TCP with the options of `net/liveness.rs`. It neither loses nor reorders
+//! A connection behaves like one of TCP with the options of `net/peers/liveness.rs`. It neither loses nor reorders
 //! bytes. A cut holds them back, and each end gives up when that has lasted too long.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -7,7 +7,7 @@ use crate::terms::command::Command;
 use crate::terms::id::InstanceId;
 use crate::terms::time::Time;
 
-/// The state of `replica/retrying.rs`. A crash loses it, together with the connections of the clients.
+/// The state of `replica/reproposal.rs`. A crash loses it, together with the connections of the clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Losses {
     image: LossesImage,

@@ -9,7 +9,7 @@ use crate::store::keys::KeyMap;
 use crate::terms::command::{Command, Key, Operation, Payload, SCANS};
 use crate::terms::time::Time;
 
-/// The state of `replica/holding.rs`. Every held command waits behind a counted instance, or for the next
+/// The state of `replica/hot_keys.rs`. Every held command waits behind a counted instance, or for the next
 /// epoch. A crash loses them, together with the connections of the clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Held {

@@ -18,14 +18,14 @@ use crate::util::thresholds::Threshold;
 /// The other replicas, as this one sees them. A crash loses this.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Peers {
-    /// The replicas that did not reply in time; see `replica/silent.rs`.
+    /// The replicas that did not reply in time; see `replica/silent_peers.rs`.
     silent: BTreeMap<ReplicaId, Silence>,
-    /// Those among them that the host cannot reach; see `replica/unreachable.rs`.
+    /// Those among them that the host cannot reach; see `replica/unreachable_peers.rs`.
     unreachable: ReplicaSet,
-    /// The replicas that work, but whose large messages are still in transit; see `replica/load.rs`.
+    /// The replicas that work, but whose large messages are still in transit; see `replica/postponed_timers.rs`.
     pub congested: ReplicaSet,
     /// For each replica, when its last message arrived while this replica was loaded; see
-    /// `replica/load.rs`. Empty until it first is.
+    /// `replica/postponed_timers.rs`. Empty until it first is.
     last_received: Vec<Time>,
     /// Empty without [`Options::measures_round_trips`].
     round_trips: RoundTrips,

@@ -1,4 +1,4 @@
-//! The picture of the dependency graph in its pane. `src/graph/tests.rs` checks its edges.
+//! The picture of the dependency graph in its pane. `src/cells/graph/tests.rs` checks its edges.
 
 use crate::graph::reader::DrawnGraph;
 use epaxos_observe::events::cluster_event::ClusterConfig;
