@@ -137,7 +137,10 @@ fn pages() -> impl Iterator<Item = PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let docs = root.join("docs");
     let folders = FOLDERS.map(|folder| docs.join(folder));
-    [root.to_owned(), root.join("assets"), docs].into_iter().chain(folders).flat_map(|folder| pages_in(&folder))
+    [root.to_owned(), root.join("assets"), docs]
+        .into_iter()
+        .chain(folders)
+        .flat_map(|folder| pages_in(&folder))
 }
 
 /// Each link between files must name an existing file and, if it names a heading, an existing

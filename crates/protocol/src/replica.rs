@@ -16,22 +16,22 @@
 //! | problem | handlers | their state, in `state` |
 //! |---|---|---|
 //! | a request is stale or repeated | `ballots` | |
-//! | a reply is missing | `timers`, `silent`, `load` | `Attempts`, `Peers` |
-//! | conflicts never end | `holding` | `Held` |
+//! | a reply is missing | `timers`, `silent_peers`, `postponed_timers` | `Attempts`, `Peers` |
+//! | conflicts never end | `hot_keys` | `Held` |
 //! | a few commands of a batch conflict | `contention` | |
-//! | a peer is known to be down | `unreachable` | `Peers` |
+//! | a peer is known to be down | `unreachable_peers` | `Peers` |
 //! | a leader is slow | `stragglers` | |
 //! | a leader has crashed | `recovery`, `validation` | `Recoveries` |
-//! | an own instance becomes a no-op | `retrying` | `Losses` |
-//! | a decision is missing | `catch_up`, `asking` | `Fetches`, `Asks` |
+//! | an own instance becomes a no-op | `reproposal` | `Losses` |
+//! | a decision is missing | `catch_up`, `missing_commits` | `Fetches`, `Asks` |
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
 //! | a list, or the records of deleted keys grow | `scans` | |
-//! | a replica lacks truncated instances | `snapshot`, `draft` | `Snapshots` |
-//! | an operator takes a backup | `copy`, `draft` | |
-//! | the members change | `draining`, `succession` | |
-//! | this replica has crashed | `restart`, `unstored`, `stored_state`, `durable_store` | |
+//! | a replica lacks truncated instances | `snapshot`, `incremental_snapshot` | `Snapshots` |
+//! | an operator takes a backup | `store_copy`, `incremental_snapshot` | |
+//! | the members change | `epoch_end`, `epoch_start` | |
+//! | this replica has crashed | `restart`, `unstored_changes`, `stored_state`, `durable_store` | |
 //!
-//! `image`, `extent`, `invariants`, `deviations` and `first_release` serve monitors, recordings and tests.
+//! `image`, `state_size`, `invariants`, `server_mode` and `first_release` serve monitors, recordings and tests.
 
 mod accept; // The Accept phase (slow path): a majority votes on a value
 mod ballots; // Ballots: which requests and replies count, and what the sender of a refused request learns

@@ -1,4 +1,4 @@
-//! What a line of the script language means. The [grammar](crate::script::grammar) has checked all that does not
+//! What a line of the script language means. The grammar has checked all that does not
 //! depend on the cluster.
 
 use std::sync::Arc;

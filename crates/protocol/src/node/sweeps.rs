@@ -39,7 +39,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.host().replica().is_some_and(Replica::is_sweeping)
     }
 
-    /// Does a bounded part of the work that a sweep has left in a replica in [server mode](super::NodeOptions::server_mode).
+    /// Does a bounded part of the work that a sweep has left in a replica in
+    /// [server mode](super::NodeOptions::server_mode).
     #[doc(hidden)]
     pub fn continue_sweep(&mut self) {
         if let Some(replica) = self.stepper.host.replica_mut() {

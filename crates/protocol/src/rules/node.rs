@@ -23,7 +23,8 @@ pub struct NodeRules {
     pub split_keeps_order: bool,
     /// A duplicate has the next unused copy number.
     pub next_copy: fn(last: u32) -> u32,
-    /// A replica in its own process is in [server mode](crate::replica::Options::is_in_server_mode), unless it is paused.
+    /// A replica in its own process is in [server mode](crate::replica::Options::is_in_server_mode), unless it is
+    /// paused.
     pub is_in_server_mode: fn(is_paused: bool) -> bool,
     /// A replica makes its peers recover an instance from which it withholds.
     pub points_out_withheld: bool,

@@ -64,7 +64,7 @@
 //! everything before it. This assumes nothing about the log. If the protocol could not
 //! have produced the log, or if most accesses are reads, walks could grow long. A walk therefore
 //! has a maximum number of steps. Links cover the rest, and all instances that depend on the same
-//! prefix share them (`links`). The search keeps its path in a vector instead of stack frames, so
+//! prefix share them (`auxiliary_vertices`). The search keeps its path in a vector instead of stack frames, so
 //! only memory bounds the length of a chain.
 //!
 //! # Shortcuts

@@ -8,7 +8,7 @@
 //! | find what belongs to the selected instance | `surroundings` |
 //! | choose the instances that fit, and place their labels | `window`, `label`, `layout` |
 //! | find a line for each edge | `edges`, `route`, `geometry` |
-//! | or list the neighbours, with the edges of the selected instance | `fan` |
+//! | or list the neighbours, with the edges of the selected instance | `neighbours` |
 //! | connect these steps | `picture` |
 //! | fill the cells | `paint` |
 //! | on a web page, draw the edges as lines | `vectors` |

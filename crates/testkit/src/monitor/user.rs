@@ -131,7 +131,9 @@ impl User {
         let run = self.app.context().timeline.run_tree().clone();
         let clock = self.app.context().clock;
         self.reopen(run.config().clone(), |monitor| monitor.with_recording(run));
-        clock.into_iter().for_each(|now| self.set_clock(now));
+        if let Some(now) = clock {
+            self.set_clock(now);
+        }
     }
 
     /// Starts again with a monitor of another kind, before the user has changed the cluster.
@@ -143,7 +145,9 @@ impl User {
         self.app = App::of(monitor, self.app.mode());
         self.resize(self.size.0, self.size.1);
         self.send(ScreenEvent::Reports(self.first_reports.clone()));
-        clock.into_iter().for_each(|now| self.set_clock(now));
+        if let Some(now) = clock {
+            self.set_clock(now);
+        }
     }
 
     pub fn set_clock(&mut self, now: Duration) {

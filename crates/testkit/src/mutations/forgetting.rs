@@ -46,8 +46,8 @@ pub const SNAPSHOT_WITHOUT_LOG: Rules = Rules {
 pub const HIDE_CONFLICT: Rules =
     Rules { name: "hide-conflict", may_hide_conflict: |_, _| false, ..STANDARD };
 
-/// Rule D6 exempts a replica among five as it does among three. Without a membership change, only a replica in server mode
-/// follows that rule.
+/// Rule D6 exempts a replica among five as it does among three. Without a membership change, only a replica in server
+/// mode follows that rule.
 pub const D6_AMONG_FIVE: Rules = Rules {
     name: "d6-among-five",
     membership: MembershipRules {

@@ -71,7 +71,7 @@ impl Monitor {
 
     /// Returns the name of the challenge on the screen.
     pub fn shown_challenge(&self) -> Option<&str> {
-        self.context.course.shown_challenge().map(|active| active.name())
+        self.context.course.shown_challenge().map(ActiveChallenge::name)
     }
 
     /// Takes over the progress that another monitor has stored, also in the open lesson.

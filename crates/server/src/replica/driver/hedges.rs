@@ -1,7 +1,8 @@
 //! Hedged requests: a client that gets no answer in time sends the same request to a further replica.
 //!
 //! Under overload all answers are late. If each replica proposed its copy, the load would multiply, and the answers
-//! would stay late. Replicas therefore exchange [claims](crate::net::service::large_requests), and the later copies wait.
+//! would stay late. Replicas therefore exchange [claims](crate::net::service::large_requests), and the later copies
+//! wait.
 //!
 //! A request waits if a serving peer has proposed it, or received it earlier. The wait ends when the command executes,
 //! the claim ends, or the peer fails. It lasts at most the takeover timeout for each such peer, up to 5 s. Claims can

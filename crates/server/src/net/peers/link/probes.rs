@@ -1,4 +1,4 @@
-//! The calls with which a link asks for the [pulse] of its peer.
+//! The calls with which a link asks for the [heartbeat] of its peer.
 //!
 //! A probe waits behind the backlog of its stream, just when fresh pulses matter most. While it is late, further
 //! ones use a second connection, the *bypass*.
