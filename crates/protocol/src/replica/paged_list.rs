@@ -1,6 +1,6 @@
 //! The pages of a long list, all as they were at the moment of one command.
 //!
-//! Like a [copy](super::copy), a pinned list begins when the replica executes a list, which is ordered against all
+//! Like a [copy](super::store_copy), a pinned list begins when the replica executes a list, which is ordered against all
 //! writes. From then on, it keeps the earlier content of each key that a command may write before its page is read.
 //!
 //! The list has an instance of its own. No page leaves before its answer, which waits for the disk. Pinning changes no
