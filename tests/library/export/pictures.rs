@@ -9,6 +9,7 @@ use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::ClusterConfig;
 use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::terms::id::InstanceId;
+use epaxos_testkit::monitor::scripted_cluster::ScriptedCluster;
 use layout::gv::DotParser;
 use layout::gv::parser::ast;
 use petgraph::algo::tarjan_scc;
@@ -312,4 +313,14 @@ fn check_positions(name: &str, picture: &roxmltree::Document) {
             assert!(apart, "{name}: two boxes overlap");
         }
     }
+}
+
+#[test]
+fn the_two_arrows_of_a_cycle_lie_apart() {
+    let cluster = ScriptedCluster::conflict();
+    let picture = export(Format::Svg, cluster.view());
+    let paths = picture.split(r#"<path class="edge" d="M"#).skip(1);
+    let columns: Vec<usize> =
+        paths.map(|path| path.split(' ').next().unwrap().parse().unwrap()).collect();
+    assert!(matches!(columns[..], [one, other] if one.abs_diff(other) > 20), "{columns:?}");
 }

@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use crate::export::text::escape;
+use crate::text::escape;
 
 /// A position in pixels, from the top left corner.
 pub(crate) type Point = (usize, usize);

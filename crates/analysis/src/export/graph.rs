@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::export::components::{self, Component, Nodes, strongly_connected};
-use crate::export::text;
+use crate::text;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::interference::AccessedKeys;
 use epaxos_observe::view::{InstanceView, View};

@@ -7,7 +7,7 @@ use crate::check::Checker;
 use crate::check::client_history::{ClientHistory, KeyVerdict};
 use crate::check::linearization::OrderVerdict;
 use crate::export::figure::Figure;
-use crate::export::text;
+use crate::text;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
 

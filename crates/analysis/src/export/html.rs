@@ -11,14 +11,14 @@ mod page_data;
 use serde_json::{Value, json};
 
 use crate::export::html::page_data::{Detail, GRAPH_EVERY, PageData};
-use crate::export::text;
+use crate::text;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, StepInput};
 use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::view::{ReplicaView, View};
 use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::terms::command::shown;
 
-pub use crate::export::text::escape;
+pub use crate::text::escape;
 
 /// Returns a page with runs side by side, each with its name. They have full detail from the step `focus` on, and at
 /// their end. `lesson` is null, or the pages of a lesson about the first run.

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use crate::export::text;
+use crate::text;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::results::brief;

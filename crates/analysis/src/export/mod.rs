@@ -27,7 +27,6 @@ mod mermaid; // A sequence diagram for Mermaid: delivered messages, lost message
 mod shiviz; // A log for ShiViz: each entry with its vector clock, on two lines
 pub mod space_time; // The space-time diagram for a slide
 mod svg; // The dependency graph as a self-contained picture
-mod text; // Readable text for one line of a file
 pub mod trace; // The trace as text, with the time of each line and the gap since the line above
 
 use std::fmt;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
-use crate::export::text;
+use crate::text;
 use epaxos_observe::causality::VectorClock;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::view::View;

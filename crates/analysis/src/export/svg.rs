@@ -9,7 +9,7 @@ use ascii_dag::{Direction, EdgePath, Graph as Layout, LayoutConfig, LayoutIR};
 use unicode_width::UnicodeWidthStr;
 
 use crate::export::graph::{DependencyGraph, Edges};
-use crate::export::text::{are, escape};
+use crate::text::{are, escape};
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::InstanceId;
@@ -62,7 +62,14 @@ impl Picture<'_> {
         let mut causes = String::new();
         for edge in layout.edges() {
             let (from, to) = (ids[edge.from_id], ids[edge.to_id]);
-            let points = sheet.points(edge, &layout);
+            let mut points = sheet.points(edge, &layout);
+            // The layout gives both arrows of a cycle the same way.
+            if self.edges.get(&to).is_some_and(|back| back.contains(&from)) {
+                let aside = |x: usize| if from < to { x + APART } else { x.saturating_sub(APART) };
+                for (x, _) in &mut points {
+                    *x = aside(*x);
+                }
+            }
             let path = curve(&points);
             // The first bend lies in the gap between two rows of boxes.
             let (x, y) = (points[0].0.midpoint(points[1].0), points[0].1.midpoint(points[1].1));
@@ -287,6 +294,9 @@ const FRAME: usize = 4;
 const LINE: usize = 18;
 const TITLE: usize = 34;
 const MARGIN: usize = 16;
+
+/// The distance of each arrow of a cycle from the middle of its box.
+const APART: usize = 18;
 
 /// The space between boxes, in columns.
 const SPACING: usize = 4;

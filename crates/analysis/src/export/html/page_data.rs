@@ -21,7 +21,7 @@ use serde_json::{Map, Value, json};
 use crate::explain::question::Question;
 use crate::explain::{explain, sentence};
 use crate::export::graph::{DependencyGraph, epoch_start};
-use crate::export::text::{self, one_line};
+use crate::text::{self, one_line};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, EntryId, instance_of};
 use epaxos_observe::events::trace::TraceLine;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::export::text::escape;
+use crate::text::escape;
 
 /// A position in pixels, from the top left corner.
 pub(super) type Point = (f64, f64);

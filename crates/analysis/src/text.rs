@@ -1,4 +1,4 @@
-//! Readable text for one line of a file.
+//! Readable text for one line of a file or a label.
 
 use std::sync::Arc;
 
