@@ -140,6 +140,13 @@ impl Query {
         self.terms.iter().any(|term| matches!(term.test, Test::Key(_)))
     }
 
+    /// Whether a term asks for the event with this name.
+    pub fn names_event(&self, name: &str) -> bool {
+        let is_named =
+            |test: &Test| matches!(test, Test::Event(names) if names.matches.contains(&name));
+        self.terms.iter().any(|term| !term.negated && is_named(&term.test))
+    }
+
     /// Returns the replicas that a match must involve.
     pub fn replicas(&self) -> impl Iterator<Item = ReplicaId> {
         self.terms.iter().filter(|term| !term.negated).filter_map(|term| match &term.test {
