@@ -73,7 +73,7 @@ const MAIN_TERMS: [&str; 32] = [
     "fast path",
     "gate",
     "instance",
-    "interfere",
+    "interfere, interference",
     "linearizable",
     "no-op",
     "proposal, propose",

@@ -26,6 +26,7 @@ use crate::model::context::RunKind;
 use crate::model::context::{Context, MonitorSettings, Navigation, Severity};
 use crate::model::following::actions::sync_answer;
 use crate::model::monitor::Monitor;
+use crate::model::questions::actions::leave_answer_to_pane;
 use crate::model::run_kind::Role;
 use crate::model::selection::Selection;
 use crate::panes::debug_log::LogPane;
@@ -278,6 +279,10 @@ impl App {
                         // The user can edit or replace a leftover line.
                         None => self.prompt.select(),
                     }
+                }
+                Navigation::Answer if self.screens.shows_answer(&self.monitor.context) => {
+                    self.overlay = None;
+                    leave_answer_to_pane(&mut self.monitor.context);
                 }
                 Navigation::Answer => self.overlay = Some(Overlay::Why),
                 // The keys now act on the target.

@@ -21,6 +21,7 @@ pub(crate) mod rates; // The rates of the automatic playback
 mod readers; // Reads the arguments that need more than a line in the table
 pub(crate) mod row; // A row of the table: how it is built, and how it describes its command
 pub mod saving; // The files for pictures of the screen
+mod signs; // The meaning of a sign that contains numbers, such as a ballot
 pub(crate) mod suggestion; // Finds the command that an unknown word may mean
 pub(crate) mod tab; // What Tab offers for the arguments of each command
 pub(crate) mod table; // The table of all commands, by topic

@@ -14,14 +14,14 @@ pub(crate) mod event; // The selected event: its message, the time in flight, th
 pub(crate) mod execution; // The execution order: first the executed instances, then the waiting ones, one on each row
 pub mod faults; // The faults of links and replicas, and the messages held on each link
 pub(crate) mod graph; // The dependency graph in four views
-pub(crate) mod instances; // The grid of instances: a row for each command leader and a column for each slot
+pub(crate) mod instances; // The log as an array: a row for each command leader and a column for each slot
 pub(crate) mod lesson; // Shows the list of lessons and challenges, or the page of the one that the user takes
 pub(crate) mod logs; // The logs of all replicas, side by side
 pub(crate) mod metrics; // The full table of the metrics, for the screen and as text
 pub(crate) mod replicas; // The replicas: the phases of their instances, their held messages, timers, clocks and stores
 pub(crate) mod sites; // The sites of a topology: their commit latencies beside the closed form, the time to the answer
-pub mod space_time; // The space-time diagram: a lane for each replica, one for the clients, and a row for each event
+pub mod space_time; // The space-time diagram: a line for each replica, and a slanted arrow for each message
 pub(crate) mod store; // The stores of the replicas, side by side
 pub(crate) mod time_scale; // The space-time diagram of the selected instance, to the scale of time
-pub mod trace; // The trace: a line for each event
+pub mod trace; // The trace: a row for each step, or a line for each single event
 pub(crate) mod why; // The answer to a question about the selection

@@ -25,16 +25,19 @@ use crate::model::questions::actions::sync_questions;
 use crate::model::selection::Selection;
 use crate::panes::clients::ClientsPane;
 use crate::panes::debug_log::LogPane;
+use crate::panes::detail;
 use crate::panes::lesson;
 use crate::panes::sites;
 use crate::panes::space_time::SpaceTimePane;
-use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::trace::TracePane;
-use crate::screens::layout::{Layout, LayoutRequest, LessonNeeds, size_class};
+use crate::screens::layout::{
+    Layout, LayoutRequest, LessonNeeds, RunContent, has_room_for_cluster, size_class,
+};
 use crate::widgets::draw_context::{DrawContext, Surface};
 use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled};
 use crate::widgets::pane_context::PaneContext;
+use epaxos_analysis::diagram::Item;
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::explain::joined_ballots;
 use epaxos_analysis::export::space_time::DiagramPart;
@@ -76,7 +79,8 @@ struct JumpOrigin {
     screen: Screen,
     pane: PaneId,
     selection: Selection,
-    event: SavedSelection,
+    /// The cursor of the space-time diagram, unless it followed the run.
+    cursor: Option<Item>,
 }
 
 /// Returns the default key bindings.
@@ -88,11 +92,14 @@ pub fn key_bindings() -> KeyBindings {
     )
 }
 
-/// Whether a terminal shows the stage. The demo is about the cluster, which a small overview lacks.
+/// Whether a terminal shows the stage. The demo is about the cluster, which only a very large overview has.
 fn is_presenting(area: Rect, cx: &Context) -> bool {
-    cx.settings.presenting
-        || (cx.is_in_demo() && size_class(area.width, area.height) != SizeClass::Large)
+    let panes = Rect { height: area.height.saturating_sub(ROWS_AROUND_PANES), ..area };
+    cx.settings.presenting || (cx.is_in_demo() && !has_room_for_cluster(panes))
 }
+
+/// The rows of a large terminal for the header, the tabs, the message, the prompt, the player and the keys.
+const ROWS_AROUND_PANES: u16 = 6;
 
 impl Screens {
     pub(crate) fn save(&self) -> SavedScreens {
@@ -148,6 +155,7 @@ impl Screens {
             screen: self.shown,
             focus: self.wanted_focus(cx),
             is_holding: cx.is_holding(),
+            is_paused: cx.view().conditions.paused,
             is_replay: !cx.showing().is_live(),
             zoomed: self.zoomed,
             alone: self.alone.filter(|_pane| self.zoomed),
@@ -156,6 +164,7 @@ impl Screens {
             presenting: cx.settings.presenting,
             narration_rows: 0,
             message_rows: message,
+            content: RunContent::of(cx),
             lesson: needs,
         };
         if cx.front_end().is_in_browser() {
@@ -306,7 +315,7 @@ impl Screens {
     pub(crate) fn has_held_view(&self, cx: &Context) -> bool {
         cx.selection.is_held(cx.showing())
             || !self.panes.of::<TracePane>().list.follow
-            || self.panes.of::<SpaceTimePane>().rows.is_held()
+            || !self.panes.of::<SpaceTimePane>().cursor.steps.follow
             || self.panes.of::<ClientsPane>().is_held
             || self.panes.of::<LogPane>().is_held()
     }
@@ -477,7 +486,7 @@ impl Screens {
             screen: self.shown,
             pane: self.focused(cx),
             selection: cx.selection.clone(),
-            event: self.panes.of::<SpaceTimePane>().rows.selection(),
+            cursor: self.panes.of::<SpaceTimePane>().cursor.chosen(cx.view()),
         });
         match link {
             ClauseLink::Entry(_) | ClauseLink::Message(_) => {
@@ -500,7 +509,11 @@ impl Screens {
     pub(crate) fn back(&mut self, cx: &mut Context) -> Option<Action> {
         if let Some(origin) = self.jump_list.pop() {
             self.show(origin.screen, origin.pane);
-            self.panes.of_mut::<SpaceTimePane>().rows.restore(origin.event);
+            let cursor = &mut self.panes.of_mut::<SpaceTimePane>().cursor;
+            match origin.cursor {
+                Some(item) => cursor.select(cx.view(), item),
+                None => cursor.release(),
+            }
             cx.selection = origin.selection;
             return None;
         }
@@ -527,6 +540,13 @@ impl Screens {
             self.focus_on(PaneId::Why);
         }
         has_pane
+    }
+
+    /// Whether a visible pane has the whole answer to the typed question, so that it needs no window.
+    pub(crate) fn shows_answer(&self, cx: &Context) -> bool {
+        let layout = self.layout(cx);
+        let place = layout.place(PaneId::Detail, self.focus_in(&layout, cx));
+        !place.area.is_empty() && detail::shows_answer(cx, place)
     }
 
     /// Whether the state of the selected instance needs a line, because no visible pane shows it.

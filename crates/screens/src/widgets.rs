@@ -9,3 +9,4 @@ pub(crate) mod pane; // The interface of a pane
 pub(crate) mod pane_context; // All that a pane may change outside itself: what is selected, and what the screen shows
 pub(crate) mod prompt; // The input line for commands
 pub mod prose; // Text and offers without a place, for a front end that wraps text and has controls of its own
+pub mod run_list; // A position among the steps of a run, or among the lines of its trace

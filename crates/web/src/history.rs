@@ -11,6 +11,7 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_screens::Monitor;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::Mode;
+use epaxos_screens::cells::area::SizeClass;
 use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::model::context::Severity;
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, UiEffect};
@@ -138,8 +139,9 @@ impl Visit {
             MonitorSettings { presenting: false, ..self.app().context().settings.clone() };
         let mut empty = App::new(config, settings);
         empty.take_over_from(self.app());
-        // A small overview has no picture of the cluster.
-        let needs_stage = empty.layout().pane(PaneId::Cluster).is_none();
+        // A small overview has neither the room for the four views nor a picture of the cluster.
+        let layout = empty.layout();
+        let needs_stage = layout.size != SizeClass::Large && layout.pane(PaneId::Cluster).is_none();
         let mut monitor = empty.into_monitor();
         monitor.settings_mut().presenting = needs_stage;
         let highest = self.replaced.keys().copied().fold(self.number, u32::max);

@@ -112,7 +112,6 @@ class Monitor(Page):
         page.see("put y 2 = ok")
         page.enter("get y")
         page.see("get y = 2")
-        page.see("earlier: put y 2 = ok")
         page.enter("learn 2")
         page.see("Choose an answer.")
         page.enter("crash R1")

@@ -148,7 +148,7 @@ fn a_failure_of_part_a_claims_only_what_its_messages_show() {
     monitor.keys(":");
     monitor.wait("type space-time");
     monitor.keys("space-time\r");
-    monitor.wait("· sends Commit");
+    monitor.wait("• sends Commit");
     monitor.keys("checks\r");
     monitor.wait("-      agreement");
     monitor.keys("why R3.0\r");

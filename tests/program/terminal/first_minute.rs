@@ -49,7 +49,7 @@ fn a_new_user_types_at_once_and_sees_logs_graph_counters_and_trace() {
         wait_in(&mut terminal, "Dependencies", "R0.0");
         wait_in(&mut terminal, "Dependencies", "R0.1");
         wait_in(&mut terminal, "Messages", "Commit");
-        wait_in(&mut terminal, "Trace", "PreAcceptReply R0.1");
+        wait_in(&mut terminal, "Trace", "PreAccept      R0.1");
         terminal.keys("\x04");
         terminal.check_restored();
     }

@@ -68,7 +68,7 @@ fn the_main_job_needs_no_key() {
         let (x, y) = terminal.place_of("┌ Deliverable");
         terminal.click_at((x + 4, y + 4));
         terminal.wait(" R3-");
-        terminal.click_for("Enter deliver", "deliver R3-", "R4 → R3 PreAcceptReply");
+        terminal.click_for("Enter deliver", "deliver R3-", "differs: adds R4.");
         terminal.click_at((x + 4, y + 3));
         terminal.wait(" R4-");
         terminal.click_for("drop  duplicate", "drop R4-", "3 messages");

@@ -145,7 +145,7 @@ fn a_tour_needs_no_mouse_no_colour_no_unicode_and_only_80_columns() {
         (":put x 1 @R0\rput x 2 @R4\r", "R4.0"),
         ("\x1b", "[n] step"),
         ("T", "0 in flight"),
-        ("2", "client"),
+        ("2", "v put x 1 (R0.0)"),
         ("3", "Execution order"),
         ("w", "path?"),
         ("4", "answers/s"),

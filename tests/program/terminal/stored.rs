@@ -21,8 +21,7 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.check_restored();
 
     let mut terminal = Terminal::with_monitor(190, 40, &options);
-    // The trace has soon scrolled past the first steps, but the timeline keeps them.
-    terminal.wait("load R0  restart R0");
+    terminal.wait("R2 restart");
     terminal.keys("5");
     terminal.wait("colour");
     terminal.wait("blue");

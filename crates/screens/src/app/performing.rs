@@ -24,7 +24,7 @@ use crate::model::timeline::export::start_export;
 use crate::model::typed_commands::open_prompt_at;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::overlay::palette::Palette;
-use epaxos_core::script::command::ScriptCommand;
+use epaxos_observe::control::pending_input::PendingInput;
 
 impl App {
     /// Whether the screen may offer an action. The palette and the hints omit the others.
@@ -156,8 +156,8 @@ fn change_screen(app: &mut App, action: ScreenAction) -> Result<(), String> {
             app.monitor.show_window("legend".to_owned(), lines);
         }
         ScreenAction::Wake => {
-            let replica = cx.selection.replica();
-            app.perform(ScriptCommand::Wake { replica }.into())?;
+            let timer = PendingInput::Wake(cx.selection.replica());
+            app.perform(timer.into())?;
         }
         ScreenAction::CrashOrRestart => {
             let command = cx.selection.crash_or_restart(cx.view());

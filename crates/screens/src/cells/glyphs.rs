@@ -19,8 +19,8 @@ pub(crate) const PAUSED: &str = "‖";
 pub(crate) const RUNNING: &str = "▶";
 /// The screen shows the past.
 pub(crate) const BACK: &str = "◄";
-/// A commit on the timeline.
-pub(crate) const DECISION: &str = "●";
+/// The position on the timeline.
+pub(crate) const KNOB: &str = "●";
 /// The levels of a small bar chart, lowest first.
 pub const BARS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 

@@ -9,6 +9,7 @@ use ratatui::style::{Color, Modifier, Style};
 use serde::{Deserialize, Serialize};
 use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
 
+use epaxos_analysis::diagram::COLOURS;
 use epaxos_protocol::terms::instance::{Path, Phase};
 
 /// A colour theme.
@@ -154,6 +155,16 @@ impl Theme {
         self.color(RED).add_modifier(Modifier::BOLD)
     }
 
+    /// An attribute in which a replica differs from the leader's proposal.
+    pub(crate) fn differing(self) -> Style {
+        self.bad()
+    }
+
+    /// One of the commands of a space-time diagram, by the number of its colour.
+    pub fn command(self, number: usize) -> Style {
+        self.color(COMMANDS[number])
+    }
+
     /// The phase of an instance.
     pub fn phase(self, phase: Phase) -> Style {
         match (self, phase) {
@@ -191,6 +202,12 @@ const GREEN: Hue = Hue { dark: 78, light: 22, bright: 120 };
 const CYAN: Hue = Hue { dark: 80, light: 23, bright: 123 };
 const BLUE: Hue = Hue { dark: 111, light: 26, bright: 111 };
 const PURPLE: Hue = Hue { dark: 177, light: 127, bright: 219 };
+const COMMANDS: [Hue; COLOURS] = [
+    Hue { dark: 214, light: 94, bright: 214 },
+    Hue { dark: 117, light: 25, bright: 117 },
+    Hue { dark: 213, light: 126, bright: 213 },
+    Hue { dark: 149, light: 22, bright: 155 },
+];
 const GREY: Hue = Hue { dark: 247, light: 241, bright: 255 };
 const PALE: Hue = Hue { dark: 241, light: 248, bright: 255 };
 

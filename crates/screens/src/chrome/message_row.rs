@@ -6,7 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::Line;
 
 use crate::app::{App, Mode};
-use crate::cells::area::{split, take_bottom};
+use crate::cells::area::take_bottom;
 use crate::cells::text;
 use crate::chrome::narration;
 use crate::command::action::CourseAction;
@@ -18,15 +18,14 @@ use crate::widgets::draw::{draw_lines, fault_advice, offers, reason};
 use crate::widgets::frame::Frame;
 use crate::widgets::overlay::Overlay;
 use crate::widgets::prompt::Prompt;
-use crate::widgets::prose::{Block, BlockKind, Piece, UNWRAPPED};
+use crate::widgets::prose::{Block, UNWRAPPED};
 
 /// Draws the last message at the end of an area, and the narration above it.
 pub(crate) fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let cx = &app.monitor.context;
     let (sentence, style) = sentence(app, frame.area()).unwrap_or_default();
     let lines = lines(&sentence, area.width, app);
-    let used = lines.last().map_or(0, |line| text::width(line));
-    let mut own = take_bottom(&mut area, u16::try_from(lines.len().max(1)).unwrap_or(1));
+    let own = take_bottom(&mut area, u16::try_from(lines.len().max(1)).unwrap_or(1));
     let errors = write_errors(area.width, app);
     let above = take_bottom(&mut area, u16::try_from(errors.len()).unwrap_or(0));
     draw_lines(frame, above, errors);
@@ -38,14 +37,6 @@ pub(crate) fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     draw_lines(frame, own, lines.collect());
     if !sentence.is_empty() {
         offers::mark(frame, own, offers_in_messages(app), cx);
-    }
-    let free = usize::from(own.width).saturating_sub(used + GAP);
-    if app.mode == Mode::Prompt
-        && let Some(earlier) = earlier(app, &sentence, free)
-    {
-        let row = take_bottom(&mut own, 1);
-        let (_, end) = split(row, row.width.saturating_sub(offers::columns(&earlier) + 1));
-        frame.render_widget(Line::styled(earlier, cx.theme().dim()), end);
     }
 }
 
@@ -95,42 +86,6 @@ fn lines(sentence: &str, width: u16, app: &App) -> Vec<String> {
     lines
 }
 
-/// Returns the answers before a message, the newest first, as many as fit.
-fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
-    let mut fitting = None;
-    for answer in app
-        .monitor
-        .context
-        .feedback
-        .answers
-        .beside(app.monitor.context.timeline.shown_source(), message)
-    {
-        let answer = text::cut(answer, EARLIER_ANSWER_MAX);
-        let longer = match &fitting {
-            None => format!("earlier: {answer}"),
-            Some(newer) => format!("{newer}; {answer}"),
-        };
-        if text::width(&longer) > columns {
-            break;
-        }
-        fitting = Some(longer);
-    }
-    fitting
-}
-
-/// Returns the answers before the last message, for a web page. A screen reader does not repeat an item.
-pub(crate) fn earlier_block(app: &App) -> Option<Block> {
-    let (sentence, _) = message(app).unwrap_or_default();
-    let words = earlier(app, &sentence, app.area().width.into())?;
-    Some(Block::new(BlockKind::Item, [Piece::Text(words, app.monitor.context.theme().dim())]))
-}
-
-/// The least columns around and between a message and the earlier answers.
-const GAP: usize = 5;
-
-/// The most columns of an earlier answer.
-const EARLIER_ANSWER_MAX: usize = 40;
-
 /// Returns the last message, for a web page.
 pub(crate) fn block(app: &App) -> Option<Block> {
     let (sentence, style) = message(app).or_else(|| remark(app, app.area(), 1))?;
@@ -174,8 +129,8 @@ fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style
     {
         return Some((sentence, cx.theme().notable()));
     }
-    // At the prompt, the earlier answers matter more than the selection.
-    let has_answers = !app.shows_selection() && !cx.feedback.answers.is_empty();
+    // At the prompt, a line about the selection would look like the answer to what was typed.
+    let has_answers = !app.shows_selection() && cx.feedback.answered > 0;
     if narration_rows > 0 || has_answers || !app.screens.needs_summary(screen, cx) {
         return None;
     }

@@ -96,10 +96,7 @@ impl Outline {
             (Region::Lesson, lesson),
             (Region::Window, window),
             (Region::Narration, narration_of(app)),
-            (
-                Region::Message,
-                message(app).into_iter().chain(message_row::earlier_block(app)).collect(),
-            ),
+            (Region::Message, Vec::from_iter(message(app))),
             (Region::Selection, Vec::from_iter(selection(app))),
         ];
         let made: Vec<_> =

@@ -3,6 +3,8 @@
 //! `assets/glossary.txt` is the only source. The command `glossary` and the explanation of a pane show its
 //! text. `docs/learn/glossary.md` has the main terms.
 
+use crate::command::signs;
+
 /// An entry of the glossary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Term {
@@ -24,7 +26,7 @@ impl Term {
     fn has_word(&self, word: &str) -> bool {
         let name = self.term.to_lowercase();
         name.split(", ").any(|part| part == word)
-            || name.split([' ', ',']).any(|part| part == word || is_in_range(word, part))
+            || name.split([' ', ',']).any(|part| part == word)
             || name == word
     }
 
@@ -32,13 +34,6 @@ impl Term {
     fn line(&self) -> String {
         format!("{}: {}", self.term, self.meaning)
     }
-}
-
-/// Whether a name lies in a range such as `q1–q6`.
-fn is_in_range(name: &str, range: &str) -> bool {
-    range
-        .split_once('–')
-        .is_some_and(|(first, last)| name.len() == first.len() && (first..=last).contains(&name))
 }
 
 /// Returns all terms: first those of the protocol, then those of each pane.
@@ -63,9 +58,12 @@ pub(crate) fn explain(titles: &[&str]) -> Vec<String> {
     terms.iter().map(Term::line).collect()
 }
 
-/// Explains a word: a term, part of one, or the title of a pane. Without a word, explains the terms of
+/// Explains a word: a sign, a term, part of one, or the title of a pane. Without a word, explains the terms of
 /// the protocol. The error is a sentence for the prompt.
 pub fn find(word: &str) -> Result<Vec<String>, String> {
+    if let Some(line) = signs::explain(word.trim()) {
+        return Ok(vec![line]);
+    }
     let word = word.trim().to_lowercase();
     let other_number = word.strip_suffix('s').map_or_else(|| format!("{word}s"), str::to_owned);
     let tests: [&dyn Fn(&Term) -> bool; 5] = [
@@ -83,11 +81,12 @@ pub fn find(word: &str) -> Result<Vec<String>, String> {
     Ok(found.iter().map(Term::line).collect())
 }
 
-/// Whether a word is a term, part of one, or the title of a pane.
+/// Whether a word is a sign, a term, part of one, or the title of a pane.
 pub(crate) fn has(word: &str) -> bool {
     let word = word.trim().to_lowercase();
     let is_title = |term: &Term| term.panes().any(|pane| pane.to_lowercase() == word);
-    !word.is_empty() && terms().any(|term| term.has_word(&word) || is_title(&term))
+    signs::explain(&word).is_some()
+        || !word.is_empty() && terms().any(|term| term.has_word(&word) || is_title(&term))
 }
 
 /// The title that stands for every pane.
@@ -109,11 +108,36 @@ mod tests {
     }
 
     #[test]
+    fn the_words_of_the_paper_and_the_signs_of_the_screen_are_known() {
+        for (word, meaning) in [
+            ("interference", "their order matters"),
+            ("Prepare", "Recover and RecoverReply"),
+            ("PrepareOK", "Recover and RecoverReply"),
+            ("PreAcceptOK", "PreAcceptReply and AcceptReply"),
+            ("AcceptOK", "PreAcceptReply and AcceptReply"),
+            ("TryPreAccept", "Validate"),
+            ("b3.R0", "Ballot number 3, owned by R0"),
+            ("v1", "no instance conflicts with the proposal"),
+            ("Q4", "enough replicas have the proposal"),
+            ("R3.12", "slot 12 of the row that R3 leads"),
+            ("+R1.0", "dependency on R1.0"),
+            ("R2-7/1", "duplicate of message number 7"),
+            ("#40", "Step number 40"),
+            ("blips", "knew only as a dependency"),
+        ] {
+            assert!(
+                has(word) && find(word).unwrap()[0].contains(meaning),
+                "{word}: {:?}",
+                find(word)
+            );
+        }
+    }
+
+    #[test]
     fn a_word_a_part_of_a_term_and_a_pane_are_explained() {
         let first = |word| find(word).expect("it is known")[0].clone();
         assert!(first("deps").starts_with("deps: The dependencies"));
         assert!(first("2 Down").starts_with("R1 R3 DOWN, 2 DOWN: These replicas"));
-        assert!(first("Q4").starts_with("rule Q1"));
         assert!(first("Checks").contains(':'));
         assert!(first("vector clock").contains("vector clock"));
         assert!(first("").starts_with("replica: "));

@@ -64,9 +64,9 @@ macro_rules! with_panes {
     ($define:ident) => {
         $define! {
             Replicas replicas::ReplicasPane ["replicas", "replicas and instances"] "Show the state of each replica";
-            Instances instances::InstancesPane ["instances"] "Show the grid of all instances";
+            Instances instances::InstancesPane ["instances"] "Show the instances by leader and slot";
             Messages deliverable::DeliverablePane ["deliverable"] "Show the held messages and the timers";
-            Trace trace::TracePane ["trace"] "Show every message and event";
+            Trace trace::TracePane ["trace"] "Show each step with its effect";
             Detail detail::DetailPane ["instance"] "Show the selected instance";
             SpaceTime space_time::SpaceTimePane;
             Event event::EventPane ["event"] "Show the selected event";

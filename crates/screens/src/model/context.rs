@@ -212,7 +212,12 @@ impl Context {
         if self.is_frozen() && self.running_story().is_some() {
             return flights.held().any(|flight| flight.held == Some(HeldBy::Rule));
         }
-        self.view().conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
+        let has_timer =
+            self.view().replicas.iter().any(|replica| replica.up && replica.timer.is_some());
+        // An empty list would displace the explanation of the instance that has just ended.
+        let has_input = has_timer || !flights.is_empty();
+        self.view().conditions.paused && has_input
+            || flights.len() > flights.in_transit() + flights.delayed()
     }
 
     /// Gives a notice to the user: on the screen, or to the printer of a front end without one.

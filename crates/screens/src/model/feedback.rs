@@ -116,7 +116,7 @@ impl Feedback {
         }
     }
 
-    fn show_answer(&mut self, AnswerNotice { name, result, source, remark }: AnswerNotice) {
+    fn show_answer(&mut self, AnswerNotice { name, result, remark, .. }: AnswerNotice) {
         let outcome = match result {
             Ok(outcome) => outcome,
             Err(sentence) => return self.show_error(sentence, Some(name)),
@@ -128,7 +128,6 @@ impl Feedback {
         };
         let kind =
             if outcome == Outcome::Written { ResultKind::Written } else { ResultKind::Answer };
-        self.answers.remember(source, line.clone());
         self.show_line(line, kind);
         if let Some(lines) = listing {
             self.show_output(name, lines);

@@ -30,6 +30,11 @@ impl QuestionSelection {
         self.clause.unwrap_or(answer.main_clause).min(answer.clauses.len().saturating_sub(1))
     }
 
+    /// Returns the question that the user has typed.
+    pub(crate) fn typed(&self) -> Option<&Question> {
+        self.typed.as_ref()
+    }
+
     /// Returns the index of the selected question.
     pub(crate) fn index(&self) -> usize {
         self.question

@@ -19,9 +19,12 @@ use epaxos_observe::events::cluster_event::ClusterEvent;
 use epaxos_observe::events::cluster_event::Effect;
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::instance_of;
-use epaxos_observe::view::View;
+use epaxos_observe::events::trace::TraceLine;
+use epaxos_observe::network::fields::EventFields;
+use epaxos_observe::view::{BreakpointHit, View};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::terms::command::Outcome;
+use epaxos_protocol::terms::id::InstanceId;
 
 /// Processes the new reports of the displayed replay.
 pub(in crate::model) fn follow_replay(cx: &mut Context, origin: Origin) {
@@ -111,11 +114,23 @@ pub(in crate::model) fn report_breakpoint(cx: &mut Context) {
         None => cx.tell(Notice::Breakpoint(hit.to_string())),
     }
     cx.timeline.set_stopped(Some(hit.clone()));
-    let instance = cx.view().log.get(hit.entry).and_then(|entry| instance_of(entry));
+    let instance = matching_instance(cx.view(), &hit);
     if let Some(instance) = instance.or(cx.selection.instance) {
         cx.selection.select_for_program(instance);
     }
     cx.navigate(Navigation::Event(hit.entry));
+}
+
+/// Returns the instance that a breakpoint is about. The Commit of one command may let a cycle of others execute.
+fn matching_instance(view: &View, hit: &BreakpointHit) -> Option<InstanceId> {
+    let entry = view.log.get(hit.entry)?;
+    let lines = TraceLine::of(entry, 0);
+    let matching = lines
+        .iter()
+        .filter(|line| hit.at.matches(&EventFields::of_line(line, view), || line.to_string()));
+    let instances: Vec<InstanceId> = matching.filter_map(TraceLine::instance).collect();
+    let own = instance_of(entry);
+    own.filter(|id| instances.contains(id)).or(instances.first().copied()).or(own)
 }
 
 /// Selects the new instance of a displayed step if the selection follows. Reports a panic of a replica.
@@ -166,9 +181,8 @@ fn show_answer(cx: &mut Context, answer: &Answer, origin: Origin) {
             Err(error)
         }
     };
-    let source = is_simulated.then_some(cx.timeline.switches());
     cx.feedback.answered += 1;
-    cx.tell(Notice::Answer(AnswerNotice { name, result, source, remark }));
+    cx.tell(Notice::Answer(AnswerNotice { name, result, is_simulated, remark }));
 }
 
 /// Says what has become of the commands of the displayed cluster whose outcome was unknown.
@@ -177,7 +191,6 @@ pub(crate) fn report_fates(cx: &mut Context) {
     for (name, fate) in requests.take_fates(view) {
         // A later answer would bring the error back.
         cx.feedback.answers.withdraw_error(&name);
-        cx.feedback.answers.remember(cx.timeline.shown_source(), fate.clone());
         cx.notify(fate, Severity::Plain);
     }
 }

@@ -138,6 +138,11 @@ impl Subject {
         (appeal.is_recovered || appeal.is_timely && appeal.conflicts || !may_wait).then_some(id)
     }
 
+    /// Whether a person has had the time to read the last sentence.
+    fn has_shown_its_end(&self, now: Duration) -> bool {
+        now >= self.turned + LINE
+    }
+
     /// Returns when the next turning point is overdue.
     fn stalls_at(&self, view: &View) -> Duration {
         let hop = view.conditions.slow.hop().unwrap_or_default();

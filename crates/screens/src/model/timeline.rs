@@ -17,7 +17,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::command::action::{Destination, StepRange};
-use crate::model::feedback::notice::Source;
 use crate::model::observed::{Observed, Origin};
 use crate::model::timeline::replay::Covered;
 use epaxos_core::sim::cluster::SimulatedCluster;
@@ -243,11 +242,6 @@ impl Timeline {
     /// Whether the user has made branches or bookmarks.
     pub(crate) fn has_work(&self) -> bool {
         self.run_tree.iter().count() > 1 || !self.bookmarks.is_empty()
-    }
-
-    /// Returns the displayed cluster. The answers of another one may lie in its future, or never happen.
-    pub(crate) fn shown_source(&self) -> Source {
-        self.replay.as_ref().map(|_| self.switches)
     }
 
     /// Whether the recorded steps of the run lead to the state of the live cluster.

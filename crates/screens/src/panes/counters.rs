@@ -20,8 +20,6 @@ use crate::widgets::pane::{Pane, Placement};
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_protocol::terms::message::MessageKind;
 
-pub(super) use summary::reply_to;
-
 /// The counters of messages, with a short history.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CountersPane {}

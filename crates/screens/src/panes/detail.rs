@@ -12,14 +12,16 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
 use crate::model::derived::neighbourhood::observer;
 use crate::model::selection::FocusedItem;
-use crate::widgets::draw::{clock, dependencies, draw_lines, framed, instance, reason, story};
+use crate::widgets::draw::{
+    clock, dependencies, draw_lines, framed, instance, reason, story, welcome,
+};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
 use crate::widgets::list::ListState;
 use crate::widgets::pane::{Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
 use epaxos_analysis::explain::question::Question;
-use epaxos_analysis::explain::{explain, is_known, joined_ballots, proposal};
+use epaxos_analysis::explain::{explain, explain_with_times, is_known, joined_ballots, proposal};
 use epaxos_observe::view::InstanceView;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::terms::attributes::Attributes;
@@ -84,6 +86,10 @@ impl Pane for DetailPane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
+        if welcome::is_due(cx) {
+            let rows = framed(frame, place, cx.theme(), "Welcome", "");
+            return welcome::render(frame, rows, cx);
+        }
         let title = match cx.selection.instance {
             Some(selected) => format!("Instance {selected}"),
             None => "Instance".to_owned(),
@@ -99,6 +105,19 @@ impl Pane for DetailPane {
         let rows = framed(frame, place, cx.theme(), &title, &remark);
         draw_lines(frame, rows, lines.into_iter().skip(offset).take(height).collect());
     }
+}
+
+/// Whether the pane shows all that a window would for the typed question.
+pub(crate) fn shows_answer(cx: &Context, place: Placement) -> bool {
+    let Some((question, id)) = cx.questions.typed().zip(cx.selection.instance) else {
+        return false;
+    };
+    let answer = explain_with_times(cx.view(), question);
+    let rows = place.rows(0);
+    let visible = lines(cx, place, rows.width.into()).into_iter().take(rows.height.into());
+    let visible: Vec<String> = visible.map(|line| line.to_string()).collect();
+    let whole = format!("{} {}", answer.question, with_listed_deps(cx, id, answer.paragraph()));
+    answer.facts.is_empty() && visible.join(" ").contains(&whole)
 }
 
 /// Returns the whole description, in lines of at most `width` columns. Omits what other panes of
@@ -143,10 +162,17 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         lines.clear();
     }
     let joined = joined_ballots(cx.view(), id);
-    let table = ReplicaTable::of(&known, &joined, columns);
-    lines.push(table.heading(cx));
-    for (replica, instance) in ReplicaId::all(known.len()).zip(&known) {
-        lines.extend(table.row(cx, replica, *instance, joined[replica.index()]));
+    // The logs have no ballots, and under a load they do not wait for this instance.
+    let is_in_logs = place.elsewhere.attributes
+        && !place.elsewhere.answer
+        && joined.iter().all(Option::is_none)
+        && !cx.shows_newest();
+    if place.focused || !is_in_logs {
+        let table = ReplicaTable::of(&known, &joined, columns);
+        lines.push(table.heading(cx));
+        for (replica, instance) in ReplicaId::all(known.len()).zip(&known) {
+            lines.extend(table.row(cx, replica, *instance, joined[replica.index()]));
+        }
     }
     for down in ReplicaId::all(known.len()).filter(|id| !cx.view().replica(*id).up) {
         let reason = text::wrap(&reason::down(cx.view(), down), columns);

@@ -275,7 +275,7 @@ fn changed(cx: &Context, change: &StatusChange, columns: usize) -> Vec<Line<'sta
             facts.push(format!("deps {} → {}", before.deps, after.deps));
         }
     }
-    let mut lines = flow(&facts, columns, theme.phase(change.to));
+    let mut lines = flow(&facts, columns, theme.text());
     lines.extend(flow(&[format!("cause: {}", change.cause)], columns, theme.dim()));
     lines
 }

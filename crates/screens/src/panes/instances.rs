@@ -1,13 +1,16 @@
-//! The grid of instances: a row for each command leader and a column for each slot. A cell shows
-//! the phase on each replica as a letter, or the phase and the path as one replica knows them.
+//! The log as the paper pictures it: an array with a row for each command leader and a column for each slot. It shows
+//! what one replica knows, or what all do.
+
+mod cell;
 
 use std::ops::Range;
 
-use ratatui::layout::Position;
-use ratatui::text::{Line, Span};
+use ratatui::layout::{Position, Rect};
+use ratatui::text::Line;
 
-use crate::cells::area::{SizeClass, inner, take_top};
-use crate::cells::text::{brief, cell, number, whole};
+use crate::cells::area::{inner, split, take_top};
+use crate::cells::glyphs;
+use crate::cells::text;
 use crate::command::action::Action;
 use crate::command::keys::KeyContext;
 use crate::command::keys::table::{ENTER, RIGHT, TableRow, bind};
@@ -16,7 +19,6 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation};
 use crate::model::following::Following;
 use crate::model::selection::FocusedItem;
-use crate::widgets::draw::phases::counts;
 use crate::widgets::draw::{Hold, draw_lines, framed_view, instance, legend};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
@@ -25,7 +27,6 @@ use crate::widgets::pane_context::PaneContext;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
-use epaxos_protocol::terms::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("instances");
 
@@ -55,7 +56,7 @@ impl Pane for InstancesPane {
     }
 
     fn titles(&self) -> &'static [&'static str] {
-        &["Instances", "Replicas and instances"]
+        &["Instances"]
     }
 
     fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
@@ -80,7 +81,7 @@ impl Pane for InstancesPane {
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
-        let row = place.row_at(at, HEADINGS)?;
+        let row = place.row_at(at, HEADINGS)? / cell_height(place, cx);
         let leader = ReplicaId::from_index(leaders(place, cx).nth(row)?);
         let slot = self.slot_at(at.x, place, cx)?;
         cx.selection_mut().select(InstanceId::new(leader, slot));
@@ -118,40 +119,44 @@ impl Pane for InstancesPane {
                 format!("{} of {} rows", leaders.len(), cx.replicas())
             }
             Some(observer) => format!("as {observer} sees them"),
-            None => "one letter per replica".to_owned(),
+            None => "a letter for each replica while they differ".to_owned(),
         };
-        let is_large = place.size == SizeClass::Large;
-        let title = if is_large { "Instances" } else { "Replicas and instances" };
-        let title = self.filter.title(title);
+        let title = self.filter.title("Instances");
         let mut rows = framed_view(frame, place, cx, [&title, &seen], Hold::of_selection(cx));
-        let heading = take_top(&mut rows, HEADINGS);
-        let shown = self.slots(place, cx);
-        let mut titles = if is_large {
-            vec![cell("leader", lead(place.size), theme.heading())]
-        } else {
-            vec![whole("id  P A C   X inbox", lead(place.size), theme.heading())]
-        };
-        for slot in shown.clone() {
-            titles.push(cell(&format!(" .{slot}"), width(cx), theme.heading()));
+        legend::render_for_entries(frame, place.area, theme);
+        let width = cell_width(place, cx);
+        let mut titles = Line::from(text::cell("leader", LEAD, theme.heading()));
+        for slot in self.slots(place, cx) {
+            titles.push_span(text::cell(&format!(" slot {slot}"), width, theme.heading()));
         }
-        draw_lines(frame, heading, vec![Line::from(titles)]);
-        if is_large {
-            legend::render(frame, place.area, legend::phases(theme));
-        }
-        let lines = leaders.map(ReplicaId::from_index).map(|leader| {
-            let mut spans = leader_cells(cx, leader, place.size);
-            for slot in shown.clone() {
-                let id = InstanceId::new(leader, slot);
+        draw_lines(frame, take_top(&mut rows, HEADINGS), vec![titles]);
+        let cells = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
+        for leader in leaders.map(ReplicaId::from_index) {
+            let (name, mut row) =
+                split(take_top(&mut rows, cells(cell_height(place, cx))), cells(LEAD));
+            draw_lines(frame, name, vec![Line::styled(leader.to_string(), theme.strong())]);
+            for id in self.slots(place, cx).map(|slot| InstanceId::new(leader, slot)) {
+                let own;
+                (own, row) = split(row, cells(width));
                 if self.matches(cx.view(), id) {
-                    spans.extend(instance_cell(cx, id));
-                } else {
-                    spans.push(Span::raw(" ".repeat(width(cx))));
+                    render_cell(frame, own, id, cx);
                 }
             }
-            Line::from(spans)
-        });
-        draw_lines(frame, rows, lines.collect());
+        }
     }
+}
+
+fn render_cell(frame: &mut Frame, area: Rect, id: InstanceId, cx: &Context) {
+    let (mark, area) = split(area, 1);
+    let columns = usize::from(area.width).saturating_sub(1);
+    let mut lines = cell::lines(cx, id, columns, area.height.into());
+    if cx.selection.instance == Some(id) {
+        draw_lines(frame, mark, vec![Line::styled(glyphs::SELECTED, cx.theme().accent())]);
+        if let Some(first) = lines.first_mut() {
+            first.style = first.style.patch(cx.theme().selection());
+        }
+    }
+    draw_lines(frame, area, lines);
 }
 
 impl InstancesPane {
@@ -175,8 +180,8 @@ impl InstancesPane {
 
     /// Returns the slot at a column of the screen.
     fn slot_at(&self, x: u16, place: Placement, cx: &Context) -> Option<u64> {
-        let start = usize::from(inner(place.area).x) + lead(place.size);
-        let column = usize::from(x).checked_sub(start)? / width(cx);
+        let start = usize::from(inner(place.area).x) + LEAD;
+        let column = usize::from(x).checked_sub(start)? / cell_width(place, cx);
         let slot = self.first_slot.saturating_add(column as u64);
         self.slots(place, cx).contains(&slot).then_some(slot)
     }
@@ -273,23 +278,27 @@ impl InstancesPane {
     }
 }
 
-/// Returns the width of a cell.
-fn width(cx: &Context) -> usize {
-    match cx.selection.observer {
-        Some(_) => 12,
-        None => (cx.replicas() + 3).max(7),
-    }
+/// Returns the number of rows of a cell.
+fn cell_height(place: Placement, cx: &Context) -> usize {
+    (place.height(HEADINGS) / cx.replicas()).clamp(1, CELL_ROWS_MAX)
 }
 
-/// Returns the width of the columns before the cells.
-fn lead(size: SizeClass) -> usize {
-    if size == SizeClass::Large { 7 } else { 19 }
+/// Returns the width of a cell. While the slots are few, they share the pane.
+fn cell_width(place: Placement, cx: &Context) -> usize {
+    let slots = last_slot(cx.view()).map_or(1, |last| last.saturating_add(1));
+    let room = usize::from(inner(place.area).width).saturating_sub(LEAD);
+    let attributes = if cell_height(place, cx) > 1 { 0 } else { ATTRIBUTES };
+    let least = cx.replicas() + COMMAND + attributes;
+    (room / usize::try_from(slots).unwrap_or(usize::MAX))
+        .clamp(least, CELL_COLUMNS_MAX)
+        .min(room)
+        .max(1)
 }
 
 /// Returns the number of slots that fit into the pane, at least 1.
 fn columns(place: Placement, cx: &Context) -> u64 {
-    let inner = usize::from(inner(place.area).width).saturating_sub(lead(place.size));
-    (inner / width(cx)).max(1) as u64
+    let room = usize::from(inner(place.area).width).saturating_sub(LEAD);
+    (room / cell_width(place, cx)).max(1) as u64
 }
 
 /// Returns the highest slot that any replica knows, over all rows.
@@ -311,83 +320,15 @@ fn leaders(place: Placement, cx: &Context) -> Range<usize> {
     end - height..end
 }
 
-fn leader_cells(cx: &Context, leader: ReplicaId, size: SizeClass) -> Vec<Span<'static>> {
-    let theme = cx.theme();
-    let name = leader.to_string();
-    if size == SizeClass::Large {
-        return vec![cell(&name, lead(size), theme.text())];
-    }
-    let inbox = cx.derived.held.to(leader);
-    let waiting = if inbox == 0 { theme.dim() } else { theme.notable() };
-    let here = if cx.selection.target == leader { theme.strong() } else { theme.text() };
-    let up = cx.view().replica(leader).up;
-    // A `!` after the name marks a replica that is down.
-    let name = if up { name } else { format!("{name}!") };
-    let mut spans = vec![whole(&name, 3, if up { here } else { theme.bad() })];
-    spans.extend(counts(cx, leader, [2, 2, 2, 4]));
-    spans.push(number(&brief(inbox, 5), 5, waiting));
-    // The bracket of a selected instance needs a space before it.
-    spans.push(Span::raw(" "));
-    spans
-}
+/// The width of the column with the names of the leaders.
+const LEAD: usize = 7;
 
-/// Returns the cell of an instance, `width` columns wide.
-fn instance_cell(cx: &Context, id: InstanceId) -> Vec<Span<'static>> {
-    let theme = cx.theme();
-    let mut spans = match cx.selection.observer {
-        Some(observer) => known_by(cx, observer, id),
-        None => known_by_all(cx, id),
-    };
-    if cx.selection.instance == Some(id) {
-        spans = spans.into_iter().map(|span| span.style(theme.selection())).collect();
-        spans.insert(0, Span::styled("[", theme.accent()));
-        spans.push(Span::styled("]", theme.accent()));
-    } else {
-        spans.insert(0, Span::raw(" "));
-    }
-    let used: usize = spans.iter().map(Span::width).sum();
-    spans.push(Span::raw(" ".repeat(width(cx).saturating_sub(used))));
-    spans
-}
+/// The least columns of a cell for its marks and a short command, and for attributes beside it.
+const COMMAND: usize = 12;
+const ATTRIBUTES: usize = 7;
 
-/// Returns the phase and the path of an instance as one replica knows them.
-fn known_by(cx: &Context, observer: ReplicaId, id: InstanceId) -> Vec<Span<'static>> {
-    let theme = cx.theme();
-    let replica = cx.view().replica(observer);
-    let Some(instance) = replica.instances.get(id) else {
-        let truncated = replica.truncated.contains(id);
-        return vec![Span::styled(if truncated { TRUNCATED } else { "-" }, theme.dim())];
-    };
-    let letter = instance.phase.letter().to_string();
-    let path = instance.path.map(|path| format!(" {path}")).unwrap_or_default();
-    let style = theme.phase(instance.phase);
-    let style = if cx.is_changed(instance.since) { theme.changed(style) } else { style };
-    vec![Span::styled(letter, style), Span::styled(path, theme.dim())]
-}
-
-/// Returns the phase of an instance on each replica.
-fn known_by_all(cx: &Context, id: InstanceId) -> Vec<Span<'static>> {
-    let theme = cx.theme();
-    let replicas = &cx.view().replicas;
-    if replicas.iter().all(|replica| replica.instances.get(id).is_none()) {
-        let truncated = replicas.iter().any(|replica| replica.truncated.contains(id));
-        return vec![Span::styled(if truncated { TRUNCATED } else { "-" }, theme.dim())];
-    }
-    let letters = replicas.iter().zip(cx.view().instance(id)).map(|(replica, instance)| {
-        if instance.is_none() && replica.truncated.contains(id) {
-            return Span::styled(TRUNCATED, theme.dim());
-        }
-        let phase = instance.map_or(Phase::Initial, |instance| instance.phase);
-        let style = theme.phase(phase);
-        let changed = instance.is_some_and(|instance| cx.is_changed(instance.since));
-        let style = if changed { theme.changed(style) } else { style };
-        Span::styled(phase.letter().to_string(), style)
-    });
-    letters.collect()
-}
-
-/// The sign of a truncated instance.
-const TRUNCATED: &str = "~";
+const CELL_COLUMNS_MAX: usize = 44;
+const CELL_ROWS_MAX: usize = 4;
 
 /// The number of rows with the titles of the columns.
 const HEADINGS: u16 = 1;

@@ -5,12 +5,13 @@ mod bounds;
 pub(crate) mod column;
 mod conflicts;
 mod entry;
+mod rows;
 mod title;
 
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
-use crate::cells::area::{SizeClass, take_top};
+use crate::cells::area::take_top;
 use crate::cells::text;
 use crate::command::action::Action;
 use crate::command::keys::KeyContext;
@@ -22,17 +23,16 @@ use crate::model::context::{Context, Navigation};
 use crate::model::failed_test::shows_only_messages;
 use crate::model::following::Following;
 use crate::model::selection::FocusedItem;
-use crate::panes::logs::column::{Column, tops};
+use crate::panes::logs::column::Column;
 use crate::panes::logs::entry::Form;
+use crate::panes::logs::rows::visible;
 use crate::widgets::draw::members;
 use crate::widgets::draw::{draw_lines, instance, welcome};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
-use epaxos_observe::view::{InstanceView, ReplicaView};
-use epaxos_protocol::terms::attributes::Dependencies;
-use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
+use epaxos_protocol::terms::id::ReplicaId;
 
 const CONTEXT: KeyContext = KeyContext::Pane("logs");
 
@@ -100,7 +100,8 @@ impl Pane for LogsPane {
             entries.get(place.row_at(at, HEADINGS)?)?.0
         } else {
             let (row, rows) = (place.row_at(at, HEADINGS + above)?, place.rows(HEADINGS + above));
-            *visible(cx, place, rows.height)[index].instances.get(row)?
+            let (columns, _) = visible(cx, place, rows.height);
+            columns[index].rows().nth(row)?
         };
         cx.selection_mut().select(id);
         Some(Clicked::Item(
@@ -124,15 +125,15 @@ impl Pane for LogsPane {
         let is_empty = welcome::is_unused(cx.view());
         title::render(frame, place, is_empty, cx);
         let mut rows = place.rows(0);
-        // The graph has the invitation if it is visible. Below headings, it would look like entries.
-        if welcome::is_due(cx) && cx.view().log.is_empty() && !place.elsewhere.dependencies {
+        // Another pane has the invitation if it is visible. Below headings, it would look like entries.
+        if welcome::is_due(cx) && cx.view().log.is_empty() && !place.elsewhere.welcome {
             return welcome::render(frame, rows, cx);
         }
         let headings = take_top(&mut rows, HEADINGS);
         let above = bounds::rows_above(cx.view(), rows.height);
         let earlier = take_top(&mut rows, above.saturating_sub(1));
         let starts = take_top(&mut rows, above.min(1));
-        let columns = visible(cx, place, rows.height);
+        let (columns, attributes) = visible(cx, place, rows.height);
         for (id, column) in cx.view().ids().zip(&columns) {
             let area = share(headings, id.index(), cx);
             let is_current = place.framed && id == self.replica(cx);
@@ -149,14 +150,14 @@ impl Pane for LogsPane {
             cx.view().replicas.iter().map(|it| bounds::ended(cx, it, earlier.height)).collect();
         let mut known = Vec::new();
         for (column, ended) in columns.iter().zip(&ended) {
-            match ended {
-                Some(entries) => known.extend(entries),
-                None => known.extend(
-                    bounds::previous(column.replica, earlier.height).chain(column.entries()),
-                ),
+            if let Some(entries) = ended {
+                known.extend(entries);
+            } else {
+                known.extend(bounds::previous(column.replica, earlier.height));
+                known.extend(column.entries().map(|(id, entry, _)| (id, entry)));
             }
         }
-        let form = Form::of(&known, usize::from(rows.width) / cx.replicas(), cx);
+        let form = Form::of(&known, usize::from(rows.width) / cx.replicas(), attributes, cx);
         for (index, (column, ended)) in columns.iter().zip(ended).enumerate() {
             let epoch = column.replica.membership.number();
             let [earlier, start, area] = [earlier, starts, rows].map(|it| share(it, index, cx));
@@ -171,7 +172,9 @@ impl Pane for LogsPane {
             let previous = previous.map(|(id, it)| form.line(cx, epoch - 1, id, it));
             draw_lines(frame, earlier, previous.collect());
             frame.render_widget(bounds::start(cx, column.replica, area.width), start);
-            let lines = column.entries().map(|(id, it)| form.line(cx, epoch, id, it));
+            let lines = column.entries().flat_map(|(id, entry, is_tall)| {
+                form.lines(cx, ReplicaId::from_index(index), id, entry, is_tall)
+            });
             let note = column.note(area.width).map(|it| Line::styled(it, cx.theme().dim()));
             draw_lines(frame, area, lines.chain(note).chain(end).collect());
         }
@@ -196,80 +199,6 @@ impl LogsPane {
             cx.selection_mut().after_move(to.by(1), to == Movement::Bottom);
         }
     }
-}
-
-/// The visible part of one log.
-struct Visible<'a> {
-    replica: &'a ReplicaView,
-    instances: Vec<InstanceId>,
-    /// The number of instances below the visible ones.
-    below: u64,
-    /// Whether it has scrolled past a position that another column shows.
-    is_shifted: bool,
-    /// Whether the heading has the number of those below, because the rows are too few to spare one.
-    counts_in_heading: bool,
-}
-
-impl Visible<'_> {
-    fn entries(&self) -> impl Iterator<Item = (InstanceId, &InstanceView)> {
-        self.instances.iter().filter_map(|id| Some((*id, self.replica.instance(*id)?)))
-    }
-
-    /// Returns the end of the heading, which points to the instances out of sight.
-    fn marks(&self) -> String {
-        let above = if self.is_shifted { " ↑" } else { "" };
-        match self.below {
-            below @ 1.. if self.counts_in_heading => format!("{above} ↓{}", text::brief(below, 3)),
-            _ => above.to_owned(),
-        }
-    }
-
-    /// Counts the instances that the column does not show.
-    fn note(&self, width: u16) -> Option<String> {
-        let earlier = self.replica.membership.base().slots_beyond(&Dependencies::NONE);
-        let (count, what) =
-            match (self.below, self.replica.executed_total().saturating_sub(earlier)) {
-                (0, executed @ 1..) if self.instances.is_empty() => (executed, "executed"),
-                (0, _) => return None,
-                _ if self.counts_in_heading => return None,
-                (below, _) => (below, "more"),
-            };
-        let note = format!(" +{count} {what}");
-        let fits = text::width(&note) <= usize::from(width);
-        Some(if fits { note } else { format!(" +{}", text::brief(count, 5)) })
-    }
-}
-
-fn visible(cx: &Context, place: Placement, rows: u16) -> Vec<Visible<'_>> {
-    let counts_in_heading = place.size == SizeClass::Compact
-        && !cx.settings.presenting
-        && share(place.rows(0), 0, cx).width >= HEADING_WITH_COUNT;
-    let has_ends = cx.view().replicas.iter().any(|it| it.limit().is_some());
-    let rows = u64::from(rows.saturating_sub(has_ends.into()));
-    let columns: Vec<_> = cx.view().replicas.iter().map(Column::of).collect();
-    let kept = |column: &Column| {
-        let id = cx.selection.instance?;
-        // The story may dwell on a command for seconds, but a log only until it has executed it.
-        let is_waiting = column.replica.open.contains(&id) && !cx.view().config.external;
-        (!cx.selection.follow || is_waiting).then_some(id)
-    };
-    let tops = tops(&columns, rows, kept, !cx.view().config.external);
-    let earliest = tops.iter().copied().min().unwrap_or_default();
-    let parts = columns.iter().zip(tops).map(|(column, top)| {
-        let count = column.count_from(top);
-        let shown =
-            if count > rows { rows.saturating_sub((!counts_in_heading).into()) } else { count };
-        let instances: Vec<_> = (top..top + shown).filter_map(|at| column.get(at)).collect();
-        let is_shifted = top > earliest.max(column.positions().start);
-        Visible {
-            replica: column.replica,
-            below: count - instances.len() as u64,
-            instances,
-            is_shifted,
-            counts_in_heading,
-        }
-    });
-    parts.collect()
 }
 
 /// Returns the part of an area that belongs to the column with this index.
@@ -323,9 +252,6 @@ fn heading(
         Span::styled(text::cut(&words, columns.saturating_sub(1)), style),
     ])
 }
-
-/// The width of a heading such as ` R0 DOWN ↑ ↓123`.
-const HEADING_WITH_COUNT: u16 = 15;
 
 /// The number of rows with the names of the replicas.
 const HEADINGS: u16 = 1;

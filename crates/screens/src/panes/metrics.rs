@@ -83,7 +83,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     lines.extend(clock::remark(cx).map(Line::raw));
     lines.extend([retained(cx), Line::default()]);
     let [mut left, mut right] =
-        groups(cx.view()).map(|groups| table(groups, width.min(NUMBER), cx));
+        groups(cx.view(), label).map(|groups| table(groups, width.min(NUMBER), cx));
     if has_two {
         left.resize(left.len().max(right.len()), Line::default());
         for (line, other) in left.iter_mut().zip(right.drain(..)) {
@@ -99,7 +99,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     let mut lines = figures::as_text(cx);
     lines.extend(clock::remark(cx));
-    let groups: Vec<_> = groups(cx.view()).into_iter().flatten().collect();
+    let groups: Vec<_> = groups(cx.view(), |name| name).into_iter().flatten().collect();
     let rows = groups.iter().flat_map(|(_, rows)| rows);
     let digits = rows.filter_map(|(_, counts)| counts[0]).fold(0, u64::max).to_string().len();
     let mut tables = vec![Line::default()];
@@ -135,8 +135,25 @@ type Row = (String, Counts);
 /// Rows under a heading that says what they count.
 type Group = (&'static str, Vec<Row>);
 
-/// Returns the counters of messages, and the others.
-fn groups(view: &View) -> [Vec<Group>; 2] {
+/// Returns the words for a counter on the screen. Programs read its short name.
+fn label(name: &'static str) -> &'static str {
+    match name {
+        "proposals" => "proposed",
+        "aggregated" => "added to a batch",
+        "fasts" => "fast path",
+        "slows" => "slow path",
+        "exec_candidates" => "searched to execute",
+        "blips" => "waited for unseen",
+        "noops" => "no-ops",
+        "graph_edges" => "followed",
+        "snapshots_installed" => "installed",
+        "timers" => "timers fired",
+        name => name,
+    }
+}
+
+/// Returns the counters of messages, and the others with their labels.
+fn groups(view: &View, label: fn(&'static str) -> &'static str) -> [Vec<Group>; 2] {
     let row =
         |name: &str, count: &dyn Fn(&Counters) -> u64| (name.to_owned(), counts::of(view, count));
     let messages = |count: fn(&View, &[MessageKind]) -> Counts| {
@@ -156,7 +173,9 @@ fn groups(view: &View) -> [Vec<Group>; 2] {
             names.iter().enumerate().filter(|(_, name)| own.contains(name) && is_known(name));
         (
             unit,
-            known.map(|(index, name)| row(name, &|counters| counters.plain()[index].1)).collect(),
+            known
+                .map(|(index, name)| row(label(name), &|counters| counters.plain()[index].1))
+                .collect(),
         )
     };
     let mut others = Vec::from(UNITS.map(of_unit));

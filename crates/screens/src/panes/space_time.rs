@@ -1,28 +1,31 @@
-//! The space-time diagram: a lane for each replica, one for the clients, and a row for each event.
-//! An arrow in the row leads from the sender of the delivered message to its receiver.
+//! The space-time diagram of the papers: a line for each replica, time from left to right, and a slanted arrow for each
+//! message. A colour is a command, and a letter is a phase.
 //!
 //! ```text
-//!        client  R0         R1         R2       the lanes
-//!  #0     ├─put x 1─►P                          a proposal
-//!  #1     │       ├─PreAcc R0.0─►P              delivered; P: R1 has pre-accepted the instance
-//!  #2     │       ├─PreAcc R0.0────────────x│   dropped
-//!  now    │┄┄┄┄┄┄┄│┄┄┄┄┄┄┄┄┄┄│┄┄┄┄┄┄┄┄┄│
-//!         │       │◁┄OK R0.0┄┄┄│         │      in flight; DIFF if it differs from the proposal
+//!    ↓ put x 1 (R0.0)      ↑ ok
+//! R0 P─────────────•───────X fast────     the leader, and its client
+//!     \\           /       /  \
+//! R1 ──\─P────────────────/────X─────     R1 pre-accepts, and later executes
+//!       \                /      :
+//! R2 ────P+R4.0──────────────────○───     R2 adds a dependency; its Commit is in flight
 //! ```
+//!
+//! [`epaxos_analysis::diagram`] has the layout, which a slide shares.
 
-pub(crate) mod rows;
+pub(crate) mod cursor;
 
-mod arrow;
-mod diagram;
-mod event_row;
+mod arrows;
+mod geometry;
 mod labels;
-mod lanes;
-mod lifelines;
-mod overview;
+mod paint;
+mod window;
 
-use ratatui::layout::Position;
+use ratatui::layout::{Position, Rect};
+use ratatui::text::{Line, Span};
 
-use crate::cells::area::{SizeClass, take_top};
+use crate::cells::area::take_bottom;
+use crate::cells::glyphs;
+use crate::cells::text;
 use crate::command::action::Action;
 use crate::command::keys::KeyContext;
 use crate::command::keys::press::char;
@@ -33,24 +36,26 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation};
 use crate::model::following::Following;
 use crate::model::selection::{FocusedItem, SelectedEvent};
-use crate::panes::space_time::diagram::Diagram;
-use crate::panes::space_time::lanes::Lanes;
-use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
-use crate::widgets::draw::Hold;
-use crate::widgets::draw::framed_view;
+use crate::panes::space_time::cursor::Cursor;
+use crate::panes::space_time::paint::Painter;
+use crate::panes::space_time::window::Window;
+use crate::widgets::draw::step::{Arrival, Sender};
+use crate::widgets::draw::{Hold, effects, framed_view, legend};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
+use epaxos_analysis::diagram::{Diagram, Fate, Item};
 use epaxos_analysis::explain::answer::ClauseLink;
 use epaxos_analysis::export::space_time::DiagramPart;
 use epaxos_core::script::command::{MessageSelector, ScriptCommand};
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_observe::events::log::instance_of;
+use epaxos_observe::network::conditions::HeldBy;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::view::View;
-use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 
 const CONTEXT: KeyContext = KeyContext::Pane("space-time");
 
@@ -86,17 +91,10 @@ const KEYS: &[TableRow] = &[
     ),
     bind(
         CONTEXT,
-        &[char('b')],
-        Action::Pane(PaneKey::Fold),
-        "fold",
-        "Show the deliveries of a broadcast in one row",
-    ),
-    bind(
-        CONTEXT,
         &[char('H')],
         Action::Pane(PaneKey::HideLane),
         "hide lane",
-        "Hide the selected lane",
+        "Hide the lane of the selected step",
     ),
     bind(
         CONTEXT,
@@ -118,148 +116,25 @@ const KEYS: &[TableRow] = &[
         &[LEFT],
         Action::Pane(PaneKey::Go(Movement::Left)),
         "",
-        "Select the lane on the left",
+        "Select the previous step",
     ),
     bind(
         CONTEXT,
         &[RIGHT, char('l')],
         Action::Pane(PaneKey::Go(Movement::Right)),
         "",
-        "Select the lane on the right",
+        "Select the next step, or a message in flight",
     ),
 ];
 
 /// The space-time diagram.
 #[derive(Clone, Debug, Default)]
 pub struct SpaceTimePane {
-    /// The rows, the selection and the zoom.
-    pub rows: SpaceTime,
-    filter: ListFilter,
-    /// How often the displayed cluster had been replaced when the rows were built.
-    switches: u64,
-    /// Whether the monitor was in presentation mode at the last update.
-    presenting: bool,
-}
-
-impl SpaceTimePane {
-    /// Returns the instance of the selected event.
-    fn event_instance(&self, view: &View) -> Option<InstanceId> {
-        match self.rows.flight(view) {
-            Some(flight) => flight.envelope.message.instance().real(),
-            None => instance_of(self.rows.entry(view)?),
-        }
-    }
-
-    /// Returns the filter, the lanes and the selection, for an export.
-    pub(crate) fn settings(&self, cx: &Context) -> DiagramPart {
-        let lanes = self.rows.lanes(cx.replicas());
-        DiagramPart {
-            filter: self.filter.query().clone(),
-            hidden: cx.view().ids().filter(|id| !lanes.contains(id)).collect(),
-            selected: if self.rows.follow { None } else { self.rows.row().map(|row| row.entry) },
-            ..DiagramPart::default()
-        }
-    }
-
-    fn selected_event(&self) -> Option<SelectedEvent> {
-        match self.rows.selected_item() {
-            DiagramItem::Row(_) => self.rows.row().map(|row| SelectedEvent::Entry(row.entry)),
-            DiagramItem::Flight(id) => Some(SelectedEvent::Message(id)),
-        }
-    }
-
-    /// Selects the instance of the selected event. The instance follows new ones while the diagram
-    /// does.
-    fn select_instance(&self, cx: &mut PaneContext) {
-        if let Some(instance) = self.event_instance(cx.view()) {
-            cx.selection_mut().select(instance);
-        }
-        cx.selection_mut().set_following(self.rows.follow);
-    }
-
-    /// Discards the rows if the displayed cluster is another one than before.
-    fn follow_switches(&mut self, cx: &Context) {
-        if self.switches != cx.timeline.switches() {
-            self.switches = cx.timeline.switches();
-            self.rows.reset();
-        }
-    }
-
-    /// Moves up and down among events, left and right among lanes.
-    fn go(&mut self, to: Movement, place: Placement, cx: &mut PaneContext) {
-        match to {
-            Movement::Left | Movement::Right => {
-                return self.rows.go_to_lane(to.by(1), cx.replicas());
-            }
-            Movement::PageUp | Movement::PageDown | Movement::HalfUp | Movement::HalfDown => {
-                let (lines, _) = self.rows.division(place.height(HEADINGS));
-                self.rows.move_by(to.by(self.rows.page(lines)));
-            }
-            Movement::Up | Movement::Down | Movement::Top | Movement::Bottom => {
-                self.rows.move_by(to.by(1));
-            }
-        }
-        self.select_instance(cx);
-    }
-
-    /// Delivers the selected message if it is in flight. Otherwise shows the description of the
-    /// selected event.
-    fn open(&self, cx: &mut PaneContext) -> Handled {
-        match self.rows.flight(cx.view()).map(|flight| flight.envelope.id) {
-            Some(id) => return Handled::action(PendingInput::Deliver(id)),
-            None => cx.navigate(Navigation::EventDetails),
-        }
-        Handled::Done
-    }
-
-    /// Returns the item in a line below the heading, as its index in the list that consists of the
-    /// rows and the messages in flight.
-    fn item_at(&self, line: usize, height: usize) -> Option<usize> {
-        let (lines, flights) = self.rows.division(height);
-        let rows = self.rows.rows().len();
-        let Some(below) = line.checked_sub(lines) else {
-            let among = match self.rows.zoom() {
-                Zoom::Overview => line * OVERVIEW_EVENTS,
-                zoom => line / zoom.lines(),
-            };
-            return Some(self.rows.place().offset + among).filter(|index| *index < rows);
-        };
-        // The first line below the events separates them from the messages.
-        below.checked_sub(1).filter(|among| *among < flights).map(|among| rows + among)
-    }
-
-    /// Returns the number of events and the options of the diagram.
-    fn remark(&self, view: &View) -> String {
-        let list = &self.rows;
-        let count = list.rows().len();
-        let mut parts = vec![if list.is_filtered() {
-            format!("{count} of {}", counted(view.log.len(), "event"))
-        } else {
-            counted(count, "event")
-        }];
-        let truncated = view.log.truncated();
-        if truncated > 0 {
-            parts.push(format!("{truncated} truncated"));
-        }
-        if !list.hidden().is_empty() {
-            let hidden: Vec<_> = list.hidden().iter().map(ToString::to_string).collect();
-            parts.push(format!("without {}", hidden.join(" ")));
-        }
-        if list.folds() {
-            parts.push("folded".to_owned());
-        }
-        if list.cone {
-            parts.push("cone".to_owned());
-        }
-        let zoom = match list.zoom() {
-            Zoom::Overview => "overview",
-            Zoom::One => "1:1",
-            Zoom::Two => "1:2",
-            Zoom::Three => "1:3",
-        };
-        parts.push(zoom.to_owned());
-        parts.join("  ")
-    }
+    /// The displayed steps and the selection.
+    pub cursor: Cursor,
+    window: Window,
+    /// Whether to dim the steps that are concurrent with the selected one.
+    has_cone: bool,
 }
 
 impl Pane for SpaceTimePane {
@@ -272,34 +147,35 @@ impl Pane for SpaceTimePane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
-        self.follow_switches(cx);
-        if self.presenting != cx.settings.presenting {
-            self.presenting = cx.settings.presenting;
-            self.rows.reset_zoom();
-        }
-        let zoom = if place.size == SizeClass::Large { Zoom::Two } else { Zoom::One };
-        let zoom = if self.presenting { zoom.larger() } else { zoom };
-        self.rows.sync(cx.view(), place.height(HEADINGS), zoom);
-        cx.selection_mut().event = self.selected_event();
-        let held = self.rows.flight(cx.view()).filter(|flight| flight.held.is_some());
-        let input = held.map(|flight| PendingInput::Deliver(flight.envelope.id));
-        cx.selection_mut().input = input;
+        self.cursor.sync(cx.view(), cx.timeline.switches());
+        self.window.sync(&self.cursor, parts(place)[0], cx);
+        cx.selection_mut().event = self.cursor.item(cx.view()).map(|item| match item {
+            Item::Step(id) => SelectedEvent::Entry(id),
+            Item::Flight(id) => SelectedEvent::Message(id),
+        });
+        let held = cx.selection.flight(cx.view()).filter(|flight| flight.held.is_some());
+        cx.selection_mut().input = held.map(|flight| PendingInput::Deliver(flight.envelope.id));
     }
 
     fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
-            PaneKey::Go(to) => self.go(to, place, cx),
-            PaneKey::Open => return self.open(cx),
+            PaneKey::Go(to) => {
+                self.cursor.move_by(cx.view(), to.by(usize::from(place.area.width) / 3));
+                self.lead_other_views(cx);
+            }
+            PaneKey::Open => match self.cursor.item(cx.view()) {
+                Some(Item::Flight(id)) => return Handled::action(PendingInput::Deliver(id)),
+                _ => cx.navigate(Navigation::EventDetails),
+            },
             PaneKey::Drop | PaneKey::Duplicate | PaneKey::Hold => {
                 return change_message(command, cx);
             }
-            PaneKey::Cone => self.rows.cone = !self.rows.cone,
-            PaneKey::Fold => self.rows.fold(),
+            PaneKey::Cone => self.has_cone = !self.has_cone,
             PaneKey::ZoomIn | PaneKey::ZoomOut => {
-                self.rows.zoom_by(command == PaneKey::ZoomIn);
+                self.window.zoom(command == PaneKey::ZoomIn, parts(place)[0]);
             }
-            PaneKey::HideLane => self.rows.hide(cx.replicas()),
-            PaneKey::ShowLanes => self.rows.show_all(),
+            PaneKey::HideLane => self.hide_lane(cx.view()),
+            PaneKey::ShowLanes => self.cursor.steps.set_hidden(ReplicaSet::NONE),
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -307,62 +183,57 @@ impl Pane for SpaceTimePane {
 
     fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            PaneKey::Open => Some(!self.rows.rows().is_empty()),
+            PaneKey::Open | PaneKey::HideLane => Some(self.cursor.item(cx.view()).is_some()),
             PaneKey::Drop | PaneKey::Duplicate | PaneKey::Hold => {
                 Some(cx.selection.flight(cx.view()).is_some())
             }
-            PaneKey::ShowLanes => Some(!self.rows.hidden().is_empty()),
-            PaneKey::Go(_)
-            | PaneKey::Cone
-            | PaneKey::Fold
-            | PaneKey::ZoomIn
-            | PaneKey::ZoomOut
-            | PaneKey::HideLane => Some(true),
+            PaneKey::ShowLanes => Some(!self.cursor.steps.hidden().is_empty()),
+            PaneKey::Go(_) | PaneKey::Cone | PaneKey::ZoomIn | PaneKey::ZoomOut => Some(true),
             _ => None,
         }
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
-        let line = place.row_at(at, HEADINGS)?;
-        let index = self.item_at(line, place.height(HEADINGS))?;
-        self.rows.select(index);
-        self.select_instance(cx);
-        Some(Clicked::Item(index))
+        let item = self.window.geometry(&self.cursor, parts(place)[0], cx).mark_at(at)?.item;
+        self.cursor.select(cx.view(), item);
+        self.lead_other_views(cx);
+        let number = match item {
+            Item::Step(id) => id,
+            Item::Flight(id) => u64::MAX - cx.view().in_flight.get(id)?.sent,
+        };
+        // The number only tells two clicks apart.
+        Some(Clicked::Item(usize::try_from(number % u64::from(u32::MAX)).ok()?))
     }
 
     fn navigate(&mut self, to: &Navigation, cx: &mut PaneContext) {
-        match to {
-            Navigation::Event(entry) => {
-                // The event can be newer than the rows.
-                self.follow_switches(cx);
-                self.rows.sync_rows(cx.view());
-                self.rows.select_entry(*entry);
+        let item = match to {
+            Navigation::Event(entry) | Navigation::Link(ClauseLink::Entry(entry)) => {
+                Item::Step(*entry)
             }
-            Navigation::Link(link) => {
-                match link {
-                    ClauseLink::Entry(entry) => self.rows.select_entry(*entry),
-                    ClauseLink::Message(id) => self.rows.select_flight(*id),
-                    ClauseLink::Instance(..) | ClauseLink::Replica(_) => return,
-                }
-                self.select_instance(cx);
-            }
-            Navigation::LastStep => self.rows.release(),
+            Navigation::Link(ClauseLink::Message(id)) => Item::Flight(*id),
+            Navigation::LastStep => return self.cursor.release(),
             // A user who delivers the messages in flight one by one keeps the cursor among them.
-            Navigation::Continue if self.rows.is_held() => self.rows.release(),
-            _ => {}
+            Navigation::Continue => return self.cursor.steps.release(),
+            _ => return,
+        };
+        // The step can be newer than the list.
+        self.cursor.sync(cx.view(), cx.timeline.switches());
+        self.cursor.select(cx.view(), item);
+        if let Navigation::Link(_) = to {
+            self.select_instance(cx);
         }
     }
 
     fn filter(&self) -> Option<&ListFilter> {
-        Some(&self.filter)
+        Some(&self.cursor.steps.filter)
     }
 
     fn filter_mut(&mut self) -> Option<&mut ListFilter> {
-        Some(&mut self.filter)
+        Some(&mut self.cursor.steps.filter)
     }
 
     fn filter_changed(&mut self, _cx: &mut PaneContext) {
-        self.rows.set_query(self.filter.query().clone());
+        self.cursor.steps.reset();
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
@@ -379,24 +250,142 @@ impl Pane for SpaceTimePane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
-        let title = self.filter.title("Space-time");
-        let remark = self.remark(cx.view());
-        let mut body =
-            framed_view(frame, place, cx, [&title, &remark], Hold::when(self.rows.is_held()));
-        // The names of the lanes stay in place while the rows scroll.
-        let heading = take_top(&mut body, HEADINGS);
-        let (rows, focused) = (&self.rows, place.focused);
-        let diagram = Diagram { rows, cx, lanes: Lanes::of(rows, cx.view(), body), focused };
-        diagram.render_heading(frame.buffer_mut(), heading);
-        let (height, flights) = rows.division(usize::from(body.height));
-        let events = take_top(&mut body, u16::try_from(height).unwrap_or(u16::MAX));
-        if rows.zoom() == Zoom::Overview {
-            overview::render(frame, events, &diagram);
-        } else {
-            event_row::render(frame.buffer_mut(), events, &diagram);
-        }
-        diagram.render_now(frame.buffer_mut(), body, flights);
+        let [picture, below] = parts(place);
+        let geometry = self.window.geometry(&self.cursor, picture, cx);
+        let title = self.cursor.steps.filter.title("Space-time");
+        let remark = self.remark(&geometry.diagram, cx.view());
+        framed_view(frame, place, cx, [&title, &remark], Hold::when(!self.cursor.steps.follow));
+        let cursor = self.cursor.item(cx.view());
+        let step = self.cursor.steps.selected_step(cx.view());
+        let cone = step.map(|entry| entry.moment).filter(|_| self.has_cone);
+        let names = Rect { width: geometry.area.x - picture.x, ..picture };
+        Painter { cx, geometry: &geometry, cursor, cone }.paint(frame, names);
+        frame.render_widget(caption(cursor, below.width.into(), cx), below);
+        let columns = usize::from(place.area.width).saturating_sub(4);
+        legend::render(
+            frame,
+            place.area,
+            labels::legend(&geometry.diagram.marks, cx.theme(), columns),
+        );
     }
+}
+
+impl SpaceTimePane {
+    /// Returns the filter, the lanes and the selection, for an export.
+    pub(crate) fn settings(&self, cx: &Context) -> DiagramPart {
+        DiagramPart {
+            filter: self.cursor.steps.filter.query().clone(),
+            hidden: self.cursor.steps.hidden().iter().collect(),
+            selected: self.cursor.held_step(cx.view()),
+            ..DiagramPart::default()
+        }
+    }
+
+    /// Lets the trace and the logs follow the cursor.
+    fn lead_other_views(&self, cx: &mut PaneContext) {
+        self.select_instance(cx);
+        match self.cursor.held_step(cx.view()) {
+            Some(step) => cx.navigate(Navigation::Event(step)),
+            None => cx.navigate(Navigation::Continue),
+        }
+    }
+
+    /// Selects the instance at the cursor. It follows new ones while the cursor is at the newest step.
+    fn select_instance(&self, cx: &mut PaneContext) {
+        let view = cx.view();
+        let (instance, follows) = if let Some(Item::Flight(id)) = self.cursor.item(view) {
+            let flight = view.in_flight.get(id);
+            (flight.and_then(|flight| flight.envelope.message.instance().real()), false)
+        } else {
+            let step = self.cursor.steps.selected_step(view);
+            (step.and_then(|entry| instance_of(entry)), self.cursor.steps.follow)
+        };
+        if let Some(instance) = instance {
+            cx.selection_mut().select(instance);
+        }
+        cx.selection_mut().set_following(follows);
+    }
+
+    /// Hides the lane of the selected step, unless it is the only one.
+    fn hide_lane(&mut self, view: &View) {
+        let mut hidden = self.cursor.steps.hidden();
+        if let Some(entry) = self.cursor.steps.selected_step(view)
+            && hidden.len() + 1 < view.replicas.len()
+        {
+            hidden.insert(entry.lane());
+            self.cursor.steps.set_hidden(hidden);
+        }
+    }
+
+    /// Says what the picture leaves out.
+    fn remark(&self, diagram: &Diagram, view: &View) -> String {
+        let mut parts = Vec::new();
+        let steps = &self.cursor.steps;
+        if steps.is_filtered() {
+            parts.push(format!(
+                "{} of {}",
+                steps.len(view),
+                counted(view.log.iter().len(), "step")
+            ));
+        }
+        let has_lane = |id: &_| diagram.lanes.iter().any(|lane| lane.replica == *id);
+        let absent: ReplicaSet = view.ids().filter(|id| !has_lane(id)).collect();
+        if !absent.is_empty() {
+            parts.push(format!("without {}", text::listed(absent)));
+        }
+        let drawn = diagram.marks.iter().filter(|mark| mark.has_fate(Fate::InFlight)).count();
+        if drawn > 0 && drawn < view.in_flight.len() {
+            parts.push(format!("{drawn} of {} in flight", view.in_flight.len()));
+        }
+        if self.has_cone {
+            parts.push("concurrent steps are dim".to_owned());
+        }
+        if parts.is_empty() { "a colour is a command".to_owned() } else { parts.join(", ") }
+    }
+}
+
+/// Returns the areas of the picture and of the line below it. That line gives way to a pane with the same step.
+fn parts(place: Placement) -> [Rect; 2] {
+    let mut picture = place.rows(0);
+    let has_caption = !place.elsewhere.step && picture.height > CAPTION_FROM;
+    let caption = take_bottom(&mut picture, has_caption.into());
+    [picture, caption]
+}
+
+/// Says what has happened at the cursor.
+fn caption(cursor: Option<Item>, columns: usize, cx: &Context) -> Line<'static> {
+    let view = cx.view();
+    let theme = cx.theme();
+    let entry =
+        cursor.and_then(|item| if let Item::Step(id) = item { view.log.get(id) } else { None });
+    let flight = cursor
+        .and_then(|item| if let Item::Flight(id) = item { view.in_flight.get(id) } else { None });
+    let (name, arrival) = match (entry, flight) {
+        (Some(entry), _) => (format!("#{}", entry.id), Arrival::of_step(cx, entry)),
+        (None, Some(flight)) => {
+            let arrival = Arrival::of_message(cx, &flight.envelope, Some(flight.entry));
+            (flight.envelope.id.to_string(), arrival)
+        }
+        (None, None) => {
+            return Line::styled(" Each step appears on the line of its replica.", theme.dim());
+        }
+    };
+    let route = match arrival.from {
+        Sender::Replica(from) => format!("{from} {} {}", glyphs::TO, arrival.to),
+        Sender::Client => format!("client {} {}", glyphs::TO, arrival.to),
+        Sender::Nobody => arrival.to.to_string(),
+    };
+    let instance = arrival.instance.map(|id| format!(" {id}")).unwrap_or_default();
+    let what = format!(" {route} {}{instance}: ", text::cut(&arrival.name, columns / 3));
+    let mut line = Line::from(vec![Span::styled(name, theme.dim()), Span::raw(what)]);
+    match (entry, flight.and_then(|flight| flight.held)) {
+        (Some(entry), _) => {
+            line.extend(effects::line(cx, entry, columns.saturating_sub(line.width())));
+        }
+        (None, Some(HeldBy::Pause | HeldBy::Rule)) => line.push_span("held"),
+        (None, _) => line.push_span("in flight"),
+    }
+    line
 }
 
 /// Drops or duplicates the selected message, or holds all messages of its kind.
@@ -414,5 +403,5 @@ fn change_message(command: PaneKey, cx: &Context) -> Handled {
     Handled::action(command)
 }
 
-/// The number of lines above the rows, for the names of the lanes.
-const HEADINGS: u16 = 1;
+/// The number of rows that the picture needs more than a caption.
+const CAPTION_FROM: u16 = 5;

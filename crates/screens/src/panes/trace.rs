@@ -1,54 +1,63 @@
-//! The trace: a line for each event.
+//! The trace: a row for each step, or a line for each single event.
 
-pub(crate) mod list;
+mod events;
+mod steps;
+
+use std::sync::Arc;
 
 use ratatui::layout::{Position, Rect};
-use ratatui::style::Style;
-use ratatui::text::{Line, Span};
+use ratatui::text::Line;
 
-use crate::cells::glyphs;
-use crate::cells::text;
-use crate::cells::text::{cell, whole};
-use crate::cells::theme::Theme;
+use crate::cells::area::take_top;
 use crate::command::action::Action;
 use crate::command::keys::KeyContext;
+use crate::command::keys::press::char;
 use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::Offer;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation};
 use crate::model::following::Following;
 use crate::model::selection::FocusedItem;
-use crate::panes::trace::list::TraceList;
-use crate::widgets::draw::{Hold, dependencies, draw_lines, framed_view, offers, row_of, welcome};
+use crate::panes::trace::steps::Table;
+use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, welcome};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
 use crate::widgets::pane::{Clicked, Handled, ListFilter, Pane, Placement};
 use crate::widgets::pane_context::PaneContext;
+use crate::widgets::run_list::{RunList, Unit};
 use epaxos_analysis::explain::answer::ClauseLink;
-use epaxos_analysis::explain::question::{About, Question};
-use epaxos_analysis::export::trace::gap;
-use epaxos_observe::events::cluster_event::{Effect, StepInput};
-use epaxos_observe::events::trace::{TraceLine, TracePart};
+use epaxos_analysis::explain::question::Question;
+use epaxos_analysis::explain::sentence;
+use epaxos_observe::events::log::{Entry, instance_of};
+use epaxos_observe::events::trace::TraceLine;
 use epaxos_observe::text::count::counted;
-use epaxos_protocol::event::Event;
-use epaxos_protocol::terms::instance::Phase;
+use epaxos_observe::view::View;
 
 const CONTEXT: KeyContext = KeyContext::Pane("trace");
 
 /// The keys of the pane.
-const KEYS: &[TableRow] = &[bind(
-    CONTEXT,
-    &[ENTER],
-    Action::Pane(PaneKey::Open),
-    "open",
-    "Show the whole message or step of the selected line",
-)];
+const KEYS: &[TableRow] = &[
+    bind(
+        CONTEXT,
+        &[ENTER],
+        Action::Pane(PaneKey::Open),
+        "open",
+        "Show all events of the selected step, or explain the selected event",
+    ),
+    bind(
+        CONTEXT,
+        &[char('b')],
+        Action::Pane(PaneKey::Fold),
+        "steps/events",
+        "Show a line for each single event, or a row for each step again",
+    ),
+];
 
-/// The list of trace lines.
+/// The list of steps or events.
 #[derive(Clone, Debug, Default)]
 pub struct TracePane {
-    /// The displayed lines and the selection.
-    pub list: TraceList,
+    /// The displayed rows and the selection.
+    pub list: RunList,
 }
 
 impl Pane for TracePane {
@@ -63,20 +72,17 @@ impl Pane for TracePane {
     fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
         cx.set_trace_filter(self.list.filter.query());
         self.list.scan(cx.view(), cx.timeline.switches());
-        self.list.keep_in_view(cx.view(), place.height(0));
+        self.list.keep_in_view(cx.view(), place.height(self.headings(place)));
     }
 
     fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
-            PaneKey::Go(to) => self.list.move_by(cx.view(), to.by(place.height(0))),
-            PaneKey::Open => {
-                let Some(line) = self.list.selected(cx.view()) else { return Handled::Ignored };
-                let question = Question::new(subject(line));
-                if let Some(instance) = line.instance() {
-                    cx.selection_mut().select_for_answer(Some(instance));
-                }
-                return Handled::action(question);
+            PaneKey::Go(to) => {
+                self.list.move_by(cx.view(), to.by(place.height(self.headings(place))));
             }
+            PaneKey::Open => return self.open(cx),
+            // An older key file binds this command on another screen.
+            PaneKey::Fold if !place.area.is_empty() => self.list.change_unit(cx.view()),
             _ => return Handled::Ignored,
         }
         Handled::Done
@@ -84,24 +90,24 @@ impl Pane for TracePane {
 
     fn can_handle(&self, command: PaneKey, cx: &Context) -> Option<bool> {
         match command {
-            PaneKey::Go(_) => Some(true),
-            PaneKey::Open => Some(self.list.selected(cx.view()).is_some()),
+            PaneKey::Go(_) | PaneKey::Fold => Some(true),
+            PaneKey::Open => Some(self.list.selected_step(cx.view()).is_some()),
             _ => None,
         }
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
-        let index = self.list.place(cx.view()).offset + place.row_at(at, 0)?;
-        let line = self.list.line(cx.view(), index).map(|line| line.n)?;
+        let index = self.list.place(cx.view()).offset + place.row_at(at, self.headings(place))?;
+        let number = self.list.number(cx.view(), index)?;
         self.list.select(cx.view(), index);
-        usize::try_from(line).ok().map(Clicked::Item)
+        usize::try_from(number).ok().map(Clicked::Item)
     }
 
     fn navigate(&mut self, to: &Navigation, cx: &mut PaneContext) {
         match to {
             Navigation::Event(entry) | Navigation::Link(ClauseLink::Entry(entry)) => {
                 self.list.scan(cx.view(), cx.timeline.switches());
-                self.list.select_entry(cx.view(), *entry);
+                self.list.select_step(cx.view(), *entry);
             }
             Navigation::LastStep | Navigation::Continue => self.list.release(),
             _ => {}
@@ -121,183 +127,102 @@ impl Pane for TracePane {
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
-        let line = self.list.selected(cx.view());
-        let (replica, entry) = (line.map(TraceLine::replica), line.map(|line| line.entry.id));
-        FocusedItem { replica, entry, previews: false }
+        let entry = self.list.selected_step(cx.view());
+        FocusedItem {
+            replica: entry.map(|entry| entry.step.replica),
+            entry: entry.map(|entry| entry.id),
+            previews: false,
+        }
     }
 
     fn text_to_copy(&self, cx: &DrawContext) -> Option<String> {
-        self.list.selected(cx.view()).map(ToString::to_string)
+        let line = self.selected_line(cx.view()).map(ToString::to_string);
+        line.or_else(|| self.list.selected_step(cx.view()).map(TraceLine::texts))
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let title = self.list.filter.title("Trace");
-        let rows = framed_view(
-            frame,
-            place,
-            cx,
-            [&title, &self.remark(cx)],
-            Hold::when(!self.list.follow),
-        );
-        if cx.view().trace_len == 0 {
+        let hold = Hold::when(!self.list.follow);
+        let mut rows = framed_view(frame, place, cx, [&title, &self.remark(cx.view())], hold);
+        if cx.view().log.is_empty() {
             return render_empty(frame, rows, cx);
         }
-        // Beside other panes, the lines need all the room.
-        let has_times =
-            place.area.width == frame.area().width && place.area.height * 2 > frame.area().height;
+        if self.list.unit() == Unit::Line {
+            return events::render(frame, place, &self.list, cx);
+        }
+        let table = Table::new(cx, usize::from(rows.width));
+        draw_lines(frame, take_top(&mut rows, self.headings(place)), vec![table.heading(cx)]);
         let position = self.list.place(cx.view());
-        let seen = (position.offset..self.list.len(cx.view())).take(usize::from(rows.height));
-        let lines = seen.filter_map(|index| {
-            let line = self.list.line(cx.view(), index)?;
-            let before = index.checked_sub(1).and_then(|before| self.list.line(cx.view(), before));
-            let first = index == position.offset
-                || before.is_none_or(|before| before.entry.id != line.entry.id);
-            let focused = index == position.selected && place.focused;
-            let times = has_times.then(|| times(line, before, first));
-            Some(row(cx, line, first, focused, times, usize::from(rows.width)))
+        let lines = (position.offset..).take(usize::from(rows.height)).filter_map(|index| {
+            let is_selected = index == position.selected && (place.focused || !self.list.follow);
+            Some(table.row(cx, self.list.step(cx.view(), index)?, is_selected))
         });
         draw_lines(frame, rows, lines.collect());
     }
 }
 
 impl TracePane {
-    /// Returns the number of lines.
-    fn remark(&self, cx: &Context) -> String {
-        let count = self.list.len(cx.view());
-        let mut remark = if self.list.is_filtered() {
-            format!("{count} of {}", counted(cx.view().trace.len(), "line"))
-        } else {
-            counted(count, "line")
+    /// Returns the number of rows with the titles of the columns. A low pane needs all its rows for steps.
+    fn headings(&self, place: Placement) -> u16 {
+        u16::from(self.list.unit() == Unit::Step && place.height(0) >= HEADED_FROM)
+    }
+
+    fn selected_line<'a>(&self, view: &'a View) -> Option<&'a TraceLine> {
+        self.list.line(view, self.list.place(view).selected)
+    }
+
+    /// Explains the selected event, or lists the events of the selected step.
+    fn open(&self, cx: &mut PaneContext) -> Handled {
+        if let Some(line) = self.selected_line(cx.view()) {
+            let question = Question::new(events::subject(line));
+            if let Some(instance) = line.instance() {
+                cx.selection_mut().select_for_answer(Some(instance));
+            }
+            return Handled::action(question);
+        }
+        let Some(entry) = self.list.selected_step(cx.view()).map(Arc::clone) else {
+            return Handled::Ignored;
         };
-        let truncated = cx.view().trace_truncated();
-        if truncated > 0 {
-            remark = format!("{remark}, {truncated} truncated");
+        if let Some(instance) = instance_of(&entry) {
+            cx.selection_mut().select(instance);
+        }
+        cx.show_lines(format!("Step #{}", entry.id), description(cx.view(), &entry));
+        Handled::Done
+    }
+
+    /// Returns the number of rows.
+    fn remark(&self, view: &View) -> String {
+        let noun = if self.list.unit() == Unit::Step { "step" } else { "event" };
+        let kept = self.list.kept(view);
+        let all = counted(kept.end - kept.start, noun);
+        let mut remark =
+            if self.list.is_filtered() { format!("{} of {all}", self.list.len(view)) } else { all };
+        if kept.start > 0 {
+            remark = format!("{remark}, {} truncated", kept.start);
+        }
+        if view.config.external && self.list.unit() == Unit::Step {
+            remark.push_str(", effects inferred");
         }
         remark
     }
+}
+
+/// Returns a sentence about a step, and all its events.
+fn description(view: &View, entry: &Arc<Entry>) -> Vec<String> {
+    let events = TraceLine::of(entry, 0).into_iter().map(|line| format!("{line:#}"));
+    [sentence(view, entry), String::new()].into_iter().chain(events).collect()
 }
 
 /// Says what will appear, and how to enlarge a view.
 fn render_empty(frame: &mut Frame, rows: Rect, cx: &Context) {
     let mut lines = vec![" Each step of each replica appears here."];
     if welcome::is_due(cx) && rows.width + 2 < frame.area().width {
-        lines.extend([
-            "",
-            " To enlarge a view, click its title,",
-            " or type its name, such as trace.",
-        ]);
+        lines.extend([" To enlarge a view, click its title,", " or type its name, such as trace."]);
     }
     let lines = lines.into_iter().map(|line| Line::styled(line, cx.theme().dim()));
     draw_lines(frame, rows, lines.collect());
     offers::mark(frame, rows, [Offer::line("trace")], cx);
 }
 
-/// Returns the message of a line, or else its step.
-fn subject(line: &TraceLine) -> About {
-    let message = match line.part() {
-        TracePart::Input(input) => input.message(),
-        TracePart::Effect(Effect::Send(envelope)) => Some(envelope),
-        TracePart::Effect(_) => None,
-    };
-    message.map_or(About::Entry(line.entry.id), |envelope| About::Message(envelope.id))
-}
-
-/// Returns the time of a line and the gap since the line above. The further lines of a step have neither.
-fn times(line: &TraceLine, above: Option<&TraceLine>, is_first: bool) -> String {
-    let time = line.entry.time;
-    let gap = gap(above.map(|above| above.entry.time), time);
-    let times = format!("{:>3}.{:03}s {gap:>6} ", time.as_secs(), time.subsec_millis());
-    if is_first { times } else { " ".repeat(text::width(&times)) }
-}
-
-fn row(
-    cx: &Context,
-    line: &TraceLine,
-    first: bool,
-    focused: bool,
-    times: Option<String>,
-    columns: usize,
-) -> Line<'static> {
-    let theme = cx.theme();
-    let mark = if focused { glyphs::SELECTED } else { " " };
-    // Only the first visible line of a step shows its number.
-    let number = format!("#{}", line.entry.id);
-    let shown = if first { number.as_str() } else { "" };
-    let numbers = text::width(&format!("#{} ", cx.view().log.len())).max(6);
-    let times = times.unwrap_or_default();
-    let room = columns.saturating_sub(text::width(mark) + text::width(&times) + numbers);
-    let spans = vec![
-        whole(mark, 1, theme.accent()),
-        Span::styled(times, theme.dim()),
-        cell(shown, numbers, theme.dim()),
-        whole(&fitted(cx, line, room), room, style(theme, line)),
-    ];
-    row_of(theme, spans, focused)
-}
-
-/// Returns a line in at most `columns`. Dependencies that would be cut give way to their change.
-fn fitted(cx: &Context, line: &TraceLine, columns: usize) -> String {
-    let whole = format!("{line:#}");
-    let shortened = text::trace(&whole, columns);
-    let (attributes, message) = match line.part() {
-        TracePart::Input(StepInput::Deliver(envelope))
-        | TracePart::Effect(Effect::Send(envelope)) => {
-            (envelope.message.attributes().copied(), Some(&envelope.message))
-        }
-        TracePart::Effect(Effect::Event(event)) => match &**event {
-            Event::Status(change) => (Some(change.after), None),
-            _ => (None, None),
-        },
-        _ => (None, None),
-    };
-    let Some((attributes, id)) = attributes.zip(line.instance()) else { return shortened };
-    let listed = format!("deps={}", attributes.deps);
-    if shortened.contains(&listed) {
-        return shortened;
-    }
-    let is_same = || message.is_some_and(|message| dependencies::is_same_reply(cx.view(), message));
-    let change = match dependencies::added(cx.view(), id, &attributes.deps) {
-        Some(added) => format!("deps {added}"),
-        None if is_same() => "same deps".to_owned(),
-        None => return shortened,
-    };
-    let with_seq = text::trace(&whole.replacen(&listed, &change, 1), columns);
-    if with_seq.contains(&change) {
-        return with_seq;
-    }
-    // Long names leave no room for both attributes.
-    text::trace(&whole.replacen(&attributes.to_string(), &change, 1), columns)
-}
-
-fn style(theme: Theme, line: &TraceLine) -> Style {
-    match line.part() {
-        TracePart::Input(StepInput::Drop(_) | StepInput::Lose(_) | StepInput::Panic(_)) => {
-            theme.bad()
-        }
-        TracePart::Input(StepInput::Duplicate(..)) => theme.notable(),
-        TracePart::Input(_) => theme.text(),
-        TracePart::Effect(Effect::Send(_)) => theme.dim(),
-        TracePart::Effect(Effect::Reply(_)) => theme.strong(),
-        TracePart::Effect(Effect::Event(event)) => match &**event {
-            Event::Change(_) | Event::Members { .. } => theme.membership(),
-            Event::Proposed { .. } => theme.strong(),
-            Event::Status(change) => theme.phase(change.to),
-            Event::Executed { .. } => theme.phase(Phase::Executed),
-            Event::Lagging { .. } => theme.bad(),
-            Event::Recovering { .. }
-            | Event::CaughtUp
-            | Event::HeldBack { .. }
-            | Event::SnapshotInstalled { .. }
-            | Event::Silent { .. }
-            | Event::AnswersAgain { .. }
-            | Event::RuleApplied { .. }
-            | Event::TimerFired(_) => theme.notable(),
-            Event::Blocked { .. }
-            | Event::Ignored { .. }
-            | Event::Joined { .. }
-            | Event::Truncated { .. }
-            | Event::Repeated { .. }
-            | Event::Searched { .. } => theme.dim(),
-        },
-    }
-}
+/// The number of rows from which the columns have titles.
+const HEADED_FROM: usize = 10;

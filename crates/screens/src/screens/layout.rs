@@ -15,7 +15,8 @@ use crate::screens::layout::request::Panes;
 use crate::widgets::pane::{Placement, ShownElsewhere};
 
 use crate::command::ids::{PaneId, Screen};
-pub(super) use crate::screens::layout::request::{LayoutRequest, LessonNeeds};
+pub(super) use crate::screens::layout::overview::has_room_for_cluster;
+pub(super) use crate::screens::layout::request::{LayoutRequest, LessonNeeds, RunContent};
 
 /// The areas of the screen. A part that is not visible has an empty area.
 #[derive(Clone, Debug)]
@@ -111,6 +112,9 @@ impl Layout {
             elsewhere: ShownElsewhere {
                 answer,
                 dependencies: self.pane(PaneId::Graph).is_some() || is_graph,
+                attributes: self.pane(PaneId::Logs).is_some(),
+                step: self.pane(PaneId::Event).is_some(),
+                welcome: self.pane(PaneId::Detail).is_some(),
             },
         }
     }
@@ -169,17 +173,22 @@ fn space_time_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Pane
     if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
         return (order, vec![(focus, area)]);
     }
-    let (mut rest, list) = (area, request.replicas.saturating_add(3));
+    let mut diagram = area;
+    let list = request.replicas.saturating_add(3);
+    let mut panes = Vec::new();
     if size == SizeClass::Large {
-        let (mut left, mut right) = split(rest, area.width.saturating_sub(42));
-        let event = take_top(&mut right, area.height * 11 / 20);
-        let scale = take_bottom(&mut left, if request.has_sites { list } else { 0 });
-        return (order, order.iter().copied().zip([left, event, right, scale]).collect());
+        let (event, why) = split(take_bottom(&mut diagram, area.height / 4), area.width / 2);
+        panes.extend([(PaneId::Event, event), (PaneId::Why, why)]);
+        if request.has_sites {
+            panes.push((PaneId::TimeScale, take_bottom(&mut diagram, list)));
+        }
+    } else if focus != PaneId::SpaceTime {
+        // The diagram needs all rows. Another pane appears only with the focus.
+        let height = if focus == PaneId::TimeScale { list } else { 7 };
+        panes.push((focus, take_bottom(&mut diagram, height)));
     }
-    // The other panes share one area. The pane with the focus is visible.
-    let below = if focus == PaneId::SpaceTime { PaneId::Event } else { focus };
-    let bottom = take_bottom(&mut rest, if below == PaneId::TimeScale { list } else { 6 });
-    (order, vec![(PaneId::SpaceTime, rest), (below, bottom)])
+    panes.insert(0, (PaneId::SpaceTime, diagram));
+    (order, panes)
 }
 
 fn metrics_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
@@ -215,9 +224,13 @@ fn metrics_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
 
 fn graph_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     const ORDER: &[PaneId] = &[PaneId::Execution, PaneId::Graph, PaneId::Detail, PaneId::Why];
-    let focus = if ORDER.contains(&request.focus) { request.focus } else { PaneId::Execution };
-    if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
-        return (ORDER, vec![(focus, area)]);
+    /// If only one pane fits, the screen opens with the graph.
+    const ALONE: &[PaneId] = &[PaneId::Graph, PaneId::Execution, PaneId::Detail, PaneId::Why];
+    let is_small = matches!(size, SizeClass::Small | SizeClass::None);
+    let order = if is_small { ALONE } else { ORDER };
+    let focus = if order.contains(&request.focus) { request.focus } else { order[0] };
+    if request.zoomed || is_small {
+        return (order, vec![(focus, area)]);
     }
     let mut rest = area;
     if size == SizeClass::Large {
@@ -226,10 +239,10 @@ fn graph_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
         let detail = take_top(&mut right, area.height / 2);
         return (ORDER, ORDER.iter().copied().zip([left, graph, detail, right]).collect());
     }
-    // The other three panes share one area. The pane with the focus is visible.
-    let below = if focus == PaneId::Execution { PaneId::Graph } else { focus };
-    let list = take_top(&mut rest, area.height / 2);
-    (ORDER, vec![(PaneId::Execution, list), (below, rest)])
+    // The graph is always visible. The other three panes share one area, for the one with the focus.
+    let above = if focus == PaneId::Graph { PaneId::Execution } else { focus };
+    let top = take_top(&mut rest, area.height / 2);
+    (ORDER, vec![(above, top), (PaneId::Graph, rest)])
 }
 
 fn store_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {

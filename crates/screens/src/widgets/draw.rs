@@ -1,10 +1,12 @@
 //! Drawing helpers that all panes and windows use.
 
 pub(crate) mod answer; // The text of an answer, with a selected clause, and the offers of other questions
+pub(crate) mod attributes; // The attributes of an instance in a cell, compared with the proposal
 pub(crate) mod clock; // Times as the user has seen them pass
 pub(crate) mod command_name; // The name of an instance's commands in the picture of the cluster
 pub(crate) mod counts; // The counters of the replicas, as all tables show them
 pub(crate) mod dependencies; // The dependencies of an instance as text
+pub(crate) mod effects; // What a step has done, in a few phrases
 pub(crate) mod fault_advice; // A sentence about a fault that stops the cluster or a replica
 pub(crate) mod instance; // An instance as plain text, for the clipboard
 pub(crate) mod legend; // Legends on an edge of a pane's frame
@@ -15,6 +17,7 @@ pub(crate) mod phases; // How several panes show phases
 pub(crate) mod prompt_hints; // What the empty prompt suggests
 pub mod reason; // The reasons for the states of instances and replicas, in words
 pub(crate) mod selection_offers; // What the selected replica, message or link offers, and what a person can try next
+pub(crate) mod step; // A step in a few words: what has arrived, and from whom
 pub(crate) mod story; // The lines of a story, in the rows that a pane or the stage has for them
 mod values; // The key and the values of the writes that the screen offers
 pub(crate) mod welcome; // The first screen: what this is, and a few things to do with an empty cluster

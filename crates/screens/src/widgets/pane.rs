@@ -121,17 +121,24 @@ pub struct Placement {
     pub focused: bool,
     /// Whether the frame shows the focus: not while a window or the prompt has the keys.
     pub framed: bool,
-    /// What other panes of the same screen show about the selected instance.
+    /// What other panes of the same screen show.
     pub elsewhere: ShownElsewhere,
 }
 
-/// What other panes of a screen show about the selected instance, so that a pane need not repeat it.
+/// What other panes of a screen show, so that a pane need not repeat it.
 #[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub struct ShownElsewhere {
-    /// The reason for its state.
+    /// The reason for the state of the selected instance.
     pub answer: bool,
     /// Its dependencies.
     pub dependencies: bool,
+    /// Its attributes at each replica.
+    pub attributes: bool,
+    /// The selected step.
+    pub step: bool,
+    /// The welcome of an unused cluster.
+    pub welcome: bool,
 }
 
 impl Placement {

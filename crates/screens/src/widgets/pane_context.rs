@@ -76,6 +76,11 @@ impl<'a> PaneContext<'a> {
         self.run.notify(text, severity);
     }
 
+    /// Shows lines in a window.
+    pub(crate) fn show_lines(&mut self, title: String, lines: Vec<String>) {
+        self.run.show_result(title, Ok(lines));
+    }
+
     /// Asks the screen to show something else.
     pub(crate) fn navigate(&mut self, to: Navigation) {
         self.run.navigate(to);

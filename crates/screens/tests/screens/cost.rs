@@ -6,6 +6,7 @@ use serde_json::Value;
 use crate::LARGE;
 use crate::commands::every_row::go;
 use crate::front_ends::plain::Lines;
+use crate::time_travel::branches::command;
 use epaxos_analysis::check::Checker;
 use epaxos_analysis::export::{Format, export};
 use epaxos_core::Cluster;
@@ -200,14 +201,20 @@ fn long_a_frame_of_a_long_run_allocates_as_much_as_one_of_a_short_run() {
         let burst = format!("burst {count} conflict=10");
         let mut user = User::with(ScriptedCluster::after(&[&burst, "settle"]), LARGE);
         assert!(user.view().trace.len() > 25 * count);
-        user.text();
-        allocation_counter::measure(|| {
-            for _ in 0..10 {
-                user.press("k");
-                user.text();
-            }
+        ["overview", "logs", "instances", "trace", "space-time"].map(|view| {
+            command(&mut user, &format!("now; {view}"));
+            user.text();
+            let work = measure(|| {
+                for _ in 0..10 {
+                    user.press("k");
+                    user.text();
+                }
+            });
+            (view, work)
         })
     });
-    assert!(long.count_total < short.count_total * 5 / 4, "{long:?} against {short:?}");
-    assert!(long.bytes_total < short.bytes_total * 5 / 4, "{long:?} against {short:?}");
+    for ((view, short), (_, long)) in short.into_iter().zip(long) {
+        assert!(long.count_total < short.count_total * 5 / 4, "{view}: {long:?} against {short:?}");
+        assert!(long.bytes_total < short.bytes_total * 5 / 4, "{view}: {long:?} against {short:?}");
+    }
 }

@@ -105,9 +105,7 @@ fn tracks(
     }
     // Edges need a free row between two rows of labels.
     let room = usize::try_from((height + 1) / 2).unwrap_or(0);
-    let keeps_empty = !is_staggered && replicas <= room;
-    let mut tracks: [usize; REPLICAS_MAX] =
-        std::array::from_fn(|lane| usize::from(counts[lane] > 0 || keeps_empty && lane < replicas));
+    let mut tracks = counts.map(|count| usize::from(count > 0));
     while is_staggered && tracks.iter().sum::<usize>() < room {
         let load = |lane: &usize| counts[*lane].div_ceil(tracks[*lane].max(1));
         let busy = (0..replicas).filter(|lane| tracks[*lane] < TRACKS_MAX && load(lane) > 1);

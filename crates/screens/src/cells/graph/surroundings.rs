@@ -2,13 +2,13 @@
 //! the dependencies that it must name if they have no arrow.
 
 use crate::cells::graph::order::{COMMANDS_MAX, InstanceOrder};
-use crate::cells::graph::relation::named;
+use crate::cells::graph::relation::{KnownInstance, named};
 use epaxos_protocol::terms::id::InstanceId;
 
 /// The positions of the instances with a connection to the selected one.
 #[derive(Debug, Default)]
 pub(crate) struct Surroundings {
-    /// The instance itself, its rival, its component, the dependencies that it lists, and its nearest
+    /// The instance itself, its rivals, its component, the dependencies that it lists, and its nearest
     /// neighbour on each side. The most important one comes first.
     pub needed: Vec<usize>,
     /// The near instances with an edge to it, in order.
@@ -63,7 +63,8 @@ impl Surroundings {
         let rival = rival
             .and_then(|id| order.position(id))
             .filter(|at| own.covers(order.view, order.instance(*at)));
-        for at in rival.into_iter().chain(ranks.into_iter().flatten()).chain(nearest) {
+        let rivals = rival.into_iter().chain(open_conflict(order, position));
+        for at in rivals.chain(ranks.into_iter().flatten()).chain(nearest) {
             if !needed.contains(&at) && is_affordable(&at) {
                 needed.push(at);
             }
@@ -76,6 +77,23 @@ impl Surroundings {
         connected.sort_unstable();
         Self { needed, connected, is_alone }
     }
+}
+
+/// Returns the nearest instance that is in an open conflict with the one at a position. The two need not have an edge
+/// yet, but they are what a person steps through.
+fn open_conflict(order: &InstanceOrder, position: usize) -> Option<usize> {
+    let is_undecided =
+        |it: KnownInstance| it.known.is_some_and(|(_, known)| !known.phase.is_committed());
+    let own = order.instance(position);
+    let conflicts = own.conflict_test();
+    let is_rival = |at: &usize| {
+        let other = order.instance(*at);
+        let is_open = is_undecided(other) || is_undecided(own) && !own.covers(order.view, other);
+        is_open && own.weight() + other.weight() <= COMMANDS_MAX && conflicts(other)
+    };
+    let sides = (1..=NEIGHBOURS_MAX)
+        .flat_map(|apart| [position.checked_sub(apart), Some(position + apart)]);
+    sides.flatten().filter(|at| *at < order.count()).find(is_rival)
 }
 
 /// Returns the first candidates with an edge to the instance at a position, and whether it has examined all.

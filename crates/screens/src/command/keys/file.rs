@@ -82,7 +82,7 @@ impl KeyBindings {
 }
 
 /// The keys without a command that became defaults after the first release. An older file may use these keys.
-const LATER_NAMES: [&str; 3] = ["open", "next-part", "sort"];
+const LATER_NAMES: [&str; 4] = ["open", "next-part", "sort", "fold"];
 
 /// A later key of an action that the first release had.
 const LATER_KEY: (&str, KeyPress) = ("step-back", char(','));

@@ -47,8 +47,7 @@ pub(crate) fn tick_run(cx: &mut Context, now: Duration) -> Ticked {
         cx.timeline.shown_mut().requests.preview_mut().forget();
     }
     let busy = cx.timeline.tick_requests();
-    let has_forgotten = cx.feedback.answers.tick(now);
-    cx.feedback.revision += u64::from(busy || has_forgotten);
+    cx.feedback.revision += u64::from(busy);
     check_until_idle(cx);
     announce_tasks(cx, now);
     play_next_step(cx, now);

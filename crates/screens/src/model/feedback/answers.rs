@@ -1,12 +1,10 @@
 //! The results of the user's commands. One input may have several, as a batch or a paste does, and none
-//! may hide another. The answers to earlier proposals stay beside them for a while.
+//! may hide another.
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use crate::cells::text;
 use crate::model::context::Severity;
-use crate::model::feedback::notice::Source;
 use epaxos_observe::text::count::counted;
 
 /// A result of one line.
@@ -26,21 +24,10 @@ pub(crate) enum ResultKind {
     Remark,
 }
 
-/// The results since the last input, and the latest answers.
+/// The results since the last input.
 #[derive(Debug, Default)]
 pub(crate) struct Answers {
     results: Results,
-    /// The answers to proposals, the newest first.
-    recent: VecDeque<RecentAnswer>,
-    has_answered: bool,
-}
-
-#[derive(Debug)]
-struct RecentAnswer {
-    source: Source,
-    text: String,
-    /// The first tick after it has arrived.
-    since: Option<Duration>,
 }
 
 #[derive(Debug, Default)]
@@ -60,25 +47,6 @@ impl Answers {
     /// Begins the results of another input.
     pub(crate) fn begin(&mut self) {
         self.results = Results::default();
-    }
-
-    /// Whether no proposal has been answered.
-    pub(crate) fn is_empty(&self) -> bool {
-        !self.has_answered
-    }
-
-    /// Keeps an answer beyond the next input.
-    pub(crate) fn remember(&mut self, source: Source, text: String) {
-        self.recent.push_front(RecentAnswer { source, text, since: None });
-        self.recent.truncate(RECENT_MAX);
-        self.has_answered = true;
-    }
-
-    /// Forgets the answers that are no longer recent. Returns whether there were any.
-    pub(crate) fn tick(&mut self, now: Duration) -> bool {
-        let count = self.recent.len();
-        self.recent.retain_mut(|answer| now < *answer.since.get_or_insert(now) + RECENT_FOR);
-        self.recent.len() < count
     }
 
     pub(crate) fn add(&mut self, text: String, kind: ResultKind) {
@@ -152,27 +120,11 @@ impl Answers {
             (title, lines)
         })
     }
-
-    /// Returns the recent answers of a cluster that a message does not contain, the newest first.
-    pub(crate) fn beside<'a>(
-        &'a self,
-        source: Source,
-        message: &'a str,
-    ) -> impl Iterator<Item = &'a String> {
-        let own = self.recent.iter().filter(move |answer| answer.source == source);
-        own.map(|answer| &answer.text).skip_while(move |answer| message.contains(*answer))
-    }
 }
 
 /// The longest line, in columns, to show above the prompt. Longer ones open in a window, because a
 /// message covers what is there.
 pub(crate) const ONE_LINE: usize = 200;
-
-/// The most answers of earlier inputs.
-const RECENT_MAX: usize = 6;
-
-/// How long an answer stays beside later messages.
-const RECENT_FOR: Duration = Duration::from_secs(10);
 
 /// The most writes of one input whose answers are shown. A burst has thousands.
 const WRITES_MAX: usize = 3;

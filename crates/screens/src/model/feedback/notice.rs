@@ -26,9 +26,6 @@ pub(crate) enum Notice {
     Answer(AnswerNotice),
 }
 
-/// The cluster that has answered: `None` for the live one, or else the number of the switch to a replay.
-pub(crate) type Source = Option<u64>;
-
 /// The answer to a proposal.
 #[derive(Debug)]
 pub(crate) struct AnswerNotice {
@@ -36,7 +33,8 @@ pub(crate) struct AnswerNotice {
     pub name: String,
     /// The outcome, or a whole sentence about the failure.
     pub result: Result<Outcome, String>,
-    pub source: Source,
+    /// Whether the simulator has answered, in the past or in a branch.
+    pub is_simulated: bool,
     /// The words that mark an answer of the simulator, if the user could take it for another one.
     pub remark: &'static str,
 }
@@ -61,6 +59,6 @@ impl Notice {
 
 impl AnswerNotice {
     pub(crate) fn is_live(&self) -> bool {
-        self.source.is_none()
+        !self.is_simulated
     }
 }

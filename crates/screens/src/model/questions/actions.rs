@@ -80,6 +80,14 @@ pub(crate) fn ask(cx: &mut Context, question: Question) {
     show_question(cx, question);
 }
 
+/// Keeps the instance of the typed question selected, because its pane has the answer.
+pub(crate) fn leave_answer_to_pane(cx: &mut Context) {
+    if let Some(id) = cx.selection.instance {
+        cx.selection.select(id);
+        cx.notify(format!("the pane Instance {id} has the answer"), Severity::Plain);
+    }
+}
+
 /// Moves to another clause, or to another question.
 pub(crate) fn move_in_answer(cx: &mut Context, to: Movement) {
     let Some((question, questions, answer)) = cx.answer() else { return };

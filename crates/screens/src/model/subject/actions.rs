@@ -1,6 +1,8 @@
 //! Chooses the subject while the cluster runs: the user's selection, else the command that they typed last,
 //! else one that the monitor picks.
 
+use std::time::Duration;
+
 use crate::model::context::Context;
 use crate::model::demo::Demo;
 use crate::model::observed::Observed;
@@ -75,13 +77,22 @@ pub(crate) fn sync_subject(cx: &mut Context) {
     if may_change_subject(cx)
         && cx.clock.is_some()
         && !cx.stands_still()
-        && let Some(next) = cx.derived.subject.successor(cx.view(), now)
+        && let Some(next) = next_subject(cx, now)
     {
         cx.selection.instance = Some(next);
         cx.derived.subject.is_picked = true;
         has_changed |= cx.derived.subject.tell(cx.timeline.view(), Some(next), now);
     }
     cx.feedback.revision += u64::from(has_changed);
+}
+
+/// Returns the instance that the cluster waits for once a story is over, or else the most appealing one.
+fn next_subject(cx: &Context, now: Duration) -> Option<InstanceId> {
+    let subject = &cx.derived.subject;
+    let ended = subject.story().filter(|story| story.is_over && subject.has_shown_its_end(now));
+    let awaited =
+        ended.and_then(|story| cx.waits().countdown_sentence()?.0.filter(|id| *id != story.id));
+    awaited.or_else(|| subject.successor(cx.view(), now))
 }
 
 /// The most instances of a run that is small enough to show whole.

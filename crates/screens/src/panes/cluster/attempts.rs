@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::panes::counters::reply_to;
+use crate::widgets::draw::effects::reply_to;
 use epaxos_observe::events::cluster_event::{Effect, StepInput};
 use epaxos_observe::events::log::{Entry, EntryId};
 use epaxos_observe::view::View;

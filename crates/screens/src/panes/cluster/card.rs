@@ -11,9 +11,11 @@ use crate::cells::text;
 use crate::model::context::Context;
 use crate::model::course::animation::Quiz;
 use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
+use crate::widgets::draw::attributes::Compared;
 use crate::widgets::draw::phases::kind_style;
-use crate::widgets::draw::{command_name, dependencies, members};
+use crate::widgets::draw::{command_name, members};
 use crate::widgets::frame::Frame;
+use epaxos_analysis::explain::proposal;
 use epaxos_observe::view::InstanceView;
 use epaxos_protocol::event::TimerKind;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -34,7 +36,9 @@ impl Card<'_> {
         let (replica, state) = (cx.view().replica(self.id), self.state());
         let featured = self.featured().filter(|_| replica.is_available() && !replica.is_removed());
         let featured = featured.and_then(|id| Some((id, replica.instance(id)?)));
-        let (mut lines, mut border, mut below) = (Vec::new(), theme.dim(), self.timer(columns));
+        let mut lines = Vec::new();
+        let mut border = theme.dim();
+        let mut below = self.timer(featured, columns);
         if let Some((id, instance)) = featured {
             let room = columns.saturating_sub(name.width() + 1);
             let command = text::cut(&command_name::of(id, &instance.payload, cx), room);
@@ -52,9 +56,7 @@ impl Card<'_> {
                 Some(attempt) => self.quorums(attempt, columns, rows.max(1)),
                 None => vec![phase(id, instance, columns, cx)],
             };
-            let deps = dependencies::listed(cx.view(), self.id, &instance.attributes.deps);
-            let deps = text::cut(&format!("deps {deps}"), columns - 1);
-            lines.push(Line::styled(format!(" {deps}"), theme.dim()));
+            lines.extend(attributes(id, self.id, instance, columns, cx));
             border = if attempt.is_some() { theme.phase(instance.phase) } else { border };
             let path = instance.path.filter(|_| attempt.is_some());
             below = below.or(path.map(|it| Line::styled(format!(" {it} path "), theme.path(it))));
@@ -154,8 +156,16 @@ impl Card<'_> {
         clippy::cast_sign_loss,
         reason = "the share is at most 1"
     )]
-    fn timer(&self, columns: usize) -> Option<Line<'static>> {
+    fn timer(
+        &self,
+        featured: Option<(InstanceId, &InstanceView)>,
+        columns: usize,
+    ) -> Option<Line<'static>> {
         let (timer, left, share) = self.cx.waits().timer_of(self.id)?;
+        // Below a command, a timer seems to be that command's.
+        if timer.instance.real().zip(featured).is_some_and(|(own, (id, _))| own != id) {
+            return None;
+        }
         // The clocks of a lesson stand still, and a timer would tell what comes next.
         // A challenge shows only those that the user may fire.
         let challenge = self.cx.challenge_in_force();
@@ -184,6 +194,20 @@ impl Card<'_> {
         let text = if text::width(&short) + left.len() <= columns { short + &left } else { short };
         Some(Line::styled(text, self.cx.theme().notable()))
     }
+}
+
+/// Returns the attributes that a replica has recorded.
+fn attributes(
+    id: InstanceId,
+    at: ReplicaId,
+    instance: &InstanceView,
+    columns: usize,
+    cx: &Context,
+) -> Option<Line<'static>> {
+    let compared = Compared::of_record(cx.view(), at, instance, proposal(cx.view(), id))?;
+    let mut line = Line::from(Span::styled(" seq ", cx.theme().dim()));
+    line.extend(compared.line(cx.theme(), columns.saturating_sub(line.width())));
+    Some(line)
 }
 
 /// Returns the name of an instance with its phase.

@@ -1,6 +1,7 @@
 //! The counters of messages in few rows. The rows always add up to all messages.
 
 use crate::widgets::draw::counts;
+use crate::widgets::draw::effects::reply_to;
 use epaxos_observe::metrics::series::Series;
 use epaxos_observe::view::View;
 use epaxos_protocol::terms::message::MessageKind;
@@ -71,16 +72,4 @@ pub(super) fn rows(
 
 fn members((kind, reply): Pair) -> impl Iterator<Item = MessageKind> {
     [kind].into_iter().chain(reply)
-}
-
-pub(in crate::panes) fn reply_to(request: MessageKind) -> Option<MessageKind> {
-    match request {
-        MessageKind::PreAccept => Some(MessageKind::PreAcceptReply),
-        MessageKind::Accept => Some(MessageKind::AcceptReply),
-        MessageKind::Recover => Some(MessageKind::RecoverReply),
-        MessageKind::Validate => Some(MessageKind::ValidateReply),
-        MessageKind::Seal => Some(MessageKind::SealReply),
-        MessageKind::Close => Some(MessageKind::CloseReply),
-        _ => None,
-    }
 }

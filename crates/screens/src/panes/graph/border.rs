@@ -9,7 +9,9 @@ use crate::cells::graph::surroundings::{Stub, StubReason};
 use crate::cells::text;
 use crate::model::context::Context;
 use crate::widgets::frame::Frame;
+use epaxos_analysis::difference::Difference;
 use epaxos_observe::text::count::counted;
+use epaxos_observe::view::InstanceView;
 use epaxos_observe::view::edges::{EdgeLimits, dependencies};
 use epaxos_observe::view::interference::AccessedKeys;
 use epaxos_protocol::terms::attributes::Dependencies;
@@ -201,12 +203,27 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
         // Before the decision, other replicas may know more.
         let undecided = known.filter(|(_, it)| !it.phase.is_committed());
         let at = undecided.map(|(at, _)| format!(" at {at}")).unwrap_or_default();
-        return vec![Line::styled(format!(" {id} {own}{at} "), theme.dim())];
+        let sentence = format!("{id} {own}{at}");
+        let addition = undecided.and_then(|(_, known)| addition(cx, id, known));
+        let forms = addition.iter().flat_map(|addition| {
+            [format!("{sentence}, but {addition}"), format!("{addition} to {id}")]
+        });
+        let forms = forms.chain([sentence.clone()]);
+        return forms.map(|form| Line::styled(format!(" {form} "), theme.dim())).collect();
     }
     let mut legends = causes(picture, id, cx);
     let meanings = [" A ─► B: A depends on B ", " ─► depends on "];
     legends.extend(meanings.map(|meaning| Line::styled(meaning, theme.dim())));
     legends
+}
+
+/// Names a replica whose record of an instance has more dependencies than `known`, and these dependencies.
+fn addition(cx: &Context, id: InstanceId, known: &InstanceView) -> Option<String> {
+    cx.view().ids().find_map(|at| {
+        let other = cx.view().replica(at).instance(id)?;
+        let difference = Difference::between(&known.attributes, &other.attributes);
+        (difference.added != Dependencies::NONE).then(|| format!("{at} {}", difference.in_words()))
+    })
 }
 
 /// Returns the forms of a legend with the cause of each drawn edge of the selected node, the longest first.

@@ -20,7 +20,7 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Severity};
 use crate::model::following::Following;
 use crate::panes::graph::{border, key_frame};
-use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, room_for_remark, welcome};
+use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, room_for_remark};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
 use crate::widgets::pane::Placement;
@@ -220,9 +220,7 @@ impl GraphDiagram {
         let remark = border::remark(&picture, offer.as_ref().map(Offer::text), room);
         framed_view(frame, place, cx, [&title, &remark], hold);
         offers::mark_in_title(frame, place.area, offer, cx);
-        if picture.nodes.is_empty() && welcome::is_due(cx) {
-            welcome::render(frame, area, cx);
-        } else if picture.nodes.is_empty() {
+        if picture.nodes.is_empty() {
             note(frame, area, EMPTY, cx);
         }
         let bottom = Rect { y: area.bottom(), height: u16::from(place.area.height > 1), ..area };
@@ -231,8 +229,9 @@ impl GraphDiagram {
 }
 
 fn note(frame: &mut Frame, area: Rect, sentence: &str, cx: &Context) {
-    let lines = text::wrap(sentence, usize::from(area.width)).into_iter();
-    draw_lines(frame, area, lines.map(|line| Line::styled(line, cx.theme().dim())).collect());
+    let lines = text::wrap(sentence, usize::from(area.width).saturating_sub(1)).into_iter();
+    let lines = lines.map(|line| Line::styled(format!(" {line}"), cx.theme().dim()));
+    draw_lines(frame, area, lines.collect());
 }
 
 /// Returns the columns and rows within the frame.
@@ -250,5 +249,4 @@ fn above_or_below(picture: &GraphPicture, is_below: bool) -> Option<InstanceId> 
 }
 
 /// The text of a picture without nodes.
-const EMPTY: &str =
-    "Each instance appears here, with an arrow to each conflict that it depends on.";
+const EMPTY: &str = "Each instance appears here, with an arrow to each one that it depends on.";

@@ -1,4 +1,6 @@
-//! One instance in a log: its name, its phase and its command, in as much detail as fits.
+//! One instance in a log: its name, its phase, its command and its attributes, in as much detail as fits.
+
+use std::collections::BTreeMap;
 
 use ratatui::text::{Line, Span};
 
@@ -7,10 +9,14 @@ use crate::cells::text;
 use crate::cells::text::{cell, whole};
 use crate::model::context::Context;
 use crate::panes::logs::conflicts::{Conflicts, MARK};
+use crate::panes::logs::rows::AttributePlace;
+use crate::widgets::draw::attributes::Compared;
+use epaxos_analysis::explain::proposal;
 use epaxos_observe::view::InstanceView;
 use epaxos_observe::view::interference::namesake;
+use epaxos_protocol::terms::attributes::Attributes;
 use epaxos_protocol::terms::command::{Operation, Payload};
-use epaxos_protocol::terms::id::InstanceId;
+use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_protocol::terms::instance::Phase;
 
 /// The form of all entries of a frame. One form keeps equal entries equal.
@@ -22,6 +28,12 @@ pub(super) struct Form<'a> {
     command: usize,
     /// Whether `put x 1` becomes `x=1`.
     is_short: bool,
+    /// The width of a whole column.
+    columns: usize,
+    /// Whether the attributes follow the command.
+    has_attributes_beside: bool,
+    /// What the leaders have proposed, for the entries that may differ from it.
+    proposals: BTreeMap<InstanceId, Attributes>,
 }
 
 impl<'a> Form<'a> {
@@ -29,6 +41,7 @@ impl<'a> Form<'a> {
     pub(crate) fn of(
         entries: &[(InstanceId, &'a InstanceView)],
         columns: usize,
+        attributes: AttributePlace,
         cx: &Context,
     ) -> Self {
         let conflicts = Conflicts::among(entries, cx);
@@ -38,8 +51,12 @@ impl<'a> Form<'a> {
         entries.dedup_by(|one, other| {
             one.0 == other.0 && one.1.payload.commands().len() == other.1.payload.commands().len()
         });
+        let has_attributes_beside = attributes == AttributePlace::Beside;
+        let proposed = |(id, _): &(InstanceId, _)| Some((*id, *proposal(cx.view(), *id)?));
+        let proposals = entries.iter().filter_map(proposed).collect();
         // The mark of the selection and the phase take a column each.
-        let room = columns.saturating_sub(2);
+        let room =
+            columns.saturating_sub(2 + if has_attributes_beside { ATTRIBUTES_MIN } else { 0 });
         let name = text::column(entries.iter().map(|(id, _)| id.to_string()), 5).min(room);
         let width = |is_short| {
             text::column(
@@ -51,10 +68,43 @@ impl<'a> Form<'a> {
         let long = width(false);
         let is_short = long > left && left < ROOMY;
         let command = if is_short { width(true) } else { long };
-        Self { conflicts, name, command: if left < 4 { 0 } else { command.min(left) }, is_short }
+        let command = if left < 4 { 0 } else { command.min(left) };
+        Self { conflicts, name, command, is_short, columns, has_attributes_beside, proposals }
     }
 
-    /// Returns the line of an entry in the log of an epoch.
+    /// Returns an entry in the present log of a replica, with its attributes beside it or in a second line.
+    pub(crate) fn lines(
+        &self,
+        cx: &Context,
+        at: ReplicaId,
+        id: InstanceId,
+        known: &InstanceView,
+        is_tall: bool,
+    ) -> impl Iterator<Item = Line<'static>> + use<> {
+        let epoch = cx.view().replica(at).membership.number();
+        // Another epoch uses the name for another instance.
+        let proposal = self.proposals.get(&id).filter(|_| epoch == cx.view().epoch_number());
+        let attributes = |mut line: Line<'static>| {
+            if let Some(compared) = Compared::of_record(cx.view(), at, known, proposal) {
+                line.extend(compared.line(cx.theme(), self.columns.saturating_sub(line.width())));
+            }
+            line
+        };
+        let mut first = self.line(cx, epoch, id, known);
+        if self.has_attributes_beside {
+            first.push_span("  ");
+            first = attributes(first);
+        }
+        let margin = match self.columns {
+            INDENTED_FROM.. => "   seq ",
+            LABELLED_FROM.. => " seq ",
+            _ => " ",
+        };
+        let second = is_tall.then(|| attributes(Span::styled(margin, cx.theme().dim()).into()));
+        [first].into_iter().chain(second)
+    }
+
+    /// Returns the line of an entry in the log of an epoch, without its attributes.
     pub(crate) fn line(
         &self,
         cx: &Context,
@@ -142,6 +192,13 @@ fn command(payload: &Payload, beside: Option<&Payload>, is_short: bool) -> [Stri
         more => [first, format!(" +{more}")],
     }
 }
+
+/// The least width of attributes beside a command, with the blanks before them.
+const ATTRIBUTES_MIN: usize = 13;
+
+/// The widths of a column from which the attributes beneath an entry are indented, and say `seq`.
+const INDENTED_FROM: usize = 22;
+const LABELLED_FROM: usize = 15;
 
 /// The width from which a command that is cut still says enough.
 const ROOMY: usize = 16;

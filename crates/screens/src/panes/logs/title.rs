@@ -46,7 +46,7 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &D
     let remark = problem.or((!is_empty).then_some(usual)).unwrap_or_default();
     framed_view(frame, place, cx, [TITLE, &remark], hold);
     if !is_empty {
-        legend::render(frame, place.area, letters);
+        legend::render_for_entries(frame, place.area, cx.theme());
     }
 }
 

@@ -1,191 +1,99 @@
-//! The labels along the arrows, and the notes on the outcome of events.
+//! The signs and words of the diagram.
+
+use ratatui::text::Line;
 
 use crate::cells::text;
-use crate::widgets::draw::members;
-use epaxos_analysis::explain::proposal;
-use epaxos_observe::events::log::Entry;
-use epaxos_observe::view::View;
-use epaxos_protocol::event::{Cause, Event, StatusChange};
+use crate::cells::theme::Theme;
+use epaxos_analysis::diagram::{COLOURS, Fate, Mark};
+use epaxos_protocol::terms::id::InstanceId;
 use epaxos_protocol::terms::instance::{Path, Phase};
-use epaxos_protocol::terms::message::{ChangeMessage, Envelope, Message, MessageKind};
 
-/// Returns the possible labels for the arrow of a message, the most detailed first. A label shows
-/// all attributes or none.
-pub(crate) fn labels(view: &View, envelope: &Envelope) -> Vec<String> {
-    let message = &envelope.message;
-    let (kind, instance) = (message.kind(), message.instance());
-    let attributes = message.change().map_or_else(|| text::attributes(message), content);
-    let short = short_kind(view, envelope);
-    let with = |parts: &[&str]| {
-        let parts: Vec<&str> = parts.iter().copied().filter(|part| !part.is_empty()).collect();
-        parts.join(" ")
+/// Returns the label of a mark on its line. It begins with the sign of the step. Without a colour, a command has
+/// only that.
+pub(super) fn on_line(mark: &Mark, has_colour: bool) -> String {
+    let differs = mark.arrow.is_some_and(|arrow| arrow.differs);
+    let mut label = match mark.phase {
+        _ if mark.is_crash => CRASH.to_owned(),
+        _ if mark.has_fate(Fate::Lost) => LOST.to_owned(),
+        _ if mark.has_fate(Fate::InFlight) && differs => format!("{IN_FLIGHT}{DIFFERS}"),
+        _ if mark.has_fate(Fate::InFlight) => IN_FLIGHT.to_owned(),
+        Some(phase) if has_colour && !executions(mark).is_empty() => {
+            executions(mark).iter().map(|_| phase.letter()).collect()
+        }
+        Some(phase) if differs && has_colour => format!("{DIFFERS}{}", phase.letter()),
+        Some(phase) => phase.letter().to_string(),
+        None if differs => DIFFERS.to_owned(),
+        None => STEP.to_owned(),
     };
-    let (id, instance) = (envelope.id.to_string(), text::instance(instance));
-    let mark = if short == DIFFERS { short } else { "" };
-    let mut labels = vec![
-        with(&[&id, kind.name(), mark, &instance, &attributes]),
-        with(&[kind.name(), mark, &instance, &attributes]),
-    ];
-    // The content of a reply matters more than its full name.
-    if is_reply(message) {
-        labels.push(with(&[short, &instance, &attributes]));
-        labels.push(with(&[&id, short, &instance]));
+    if mark.instance.is_some() && !has_colour {
+        return label;
+    }
+    if let Some(addition) = mark.addition {
+        let words = text::cut(&addition.to_string(), ADDITION_COLUMNS_MAX);
+        label.push_str(if words.starts_with('+') { "" } else { " " });
+        label.push_str(&words);
+    }
+    let path = mark.path.map(|path| match path {
+        Path::Fast => "fast",
+        Path::Slow => "slow",
+        Path::Recovery => "recovered",
+    });
+    for words in mark.remark.as_deref().into_iter().chain(path) {
+        label.push(' ');
+        label.push_str(words);
+    }
+    label
+}
+
+/// Returns the instances that a step executes together, if each gets a letter of its own.
+pub(super) fn executions(mark: &Mark) -> &[InstanceId] {
+    let has_letters = (2..=COLOURS).contains(&mark.executed.len());
+    if has_letters && mark.phase == Some(Phase::Executed) { &mark.executed } else { &[] }
+}
+
+/// Explains the signs of these marks, as far as `columns` have room. The unusual ones come first.
+pub(super) fn legend(marks: &[Mark], theme: Theme, columns: usize) -> Line<'static> {
+    let occurs = |test: &dyn Fn(&Mark) -> bool| marks.iter().any(test);
+    let (adds, differs) = if columns >= LONG_LEGEND {
+        ("adds a dependency", "reply differs")
     } else {
-        labels.push(with(&[&id, kind.name(), &instance]));
-        labels.push(with(&[kind.name(), &instance]));
-    }
-    labels.extend([
-        with(&[short, &instance]),
-        short.to_owned(),
-        if short == DIFFERS { "≠".to_owned() } else { kind.name().chars().take(1).collect() },
-    ]);
-    labels
-}
-
-/// Returns what matters most in a message of a change.
-fn content(message: &ChangeMessage) -> String {
-    match message {
-        ChangeMessage::Seal { ballot, .. } | ChangeMessage::CloseReply { ballot } => {
-            ballot.to_string()
-        }
-        ChangeMessage::SealReply { limit, .. } => limit.to_string(),
-        ChangeMessage::Close { next, .. } | ChangeMessage::Closed { next } => {
-            next.cut().to_string()
-        }
-        ChangeMessage::Started { epoch, .. } => format!("epoch {}", epoch.number),
-        ChangeMessage::FetchEpoch => String::new(),
-    }
-}
-
-fn is_reply(message: &Message) -> bool {
-    matches!(
-        message.kind(),
-        MessageKind::PreAcceptReply
-            | MessageKind::AcceptReply
-            | MessageKind::RecoverReply
-            | MessageKind::ValidateReply
-            | MessageKind::SealReply
-    )
-}
-
-/// Returns an abbreviation of a message kind; for a reply, its verdict.
-fn short_kind(view: &View, Envelope { message, epoch, .. }: &Envelope) -> &'static str {
-    match message {
-        Message::PreAccept(_) => "PreAcc",
-        Message::Accept(_) => "Acc",
-        Message::Change(it) => match it.kind() {
-            MessageKind::SealReply => "SealOK",
-            MessageKind::CloseReply => "CloseOK",
-            MessageKind::FetchEpoch => "FetchE",
-            kind => kind.name(),
-        },
-        Message::PreAcceptReply(_) if *epoch != view.epoch_number() => "Reply",
-        // The fast path needs replies that equal the proposal.
-        Message::PreAcceptReply(reply) => match proposal(view, reply.instance) {
-            Some(proposal) if *proposal == reply.attributes => "OK",
-            Some(_) => DIFFERS,
-            None => "Reply",
-        },
-        Message::AcceptReply(_) => "OK",
-        Message::RecoverReply(_) => "RecOK",
-        Message::ValidateReply(reply) if reply.conflicts.is_empty() => "ValOK",
-        Message::ValidateReply(_) => "Conflict",
-        Message::Recover(_) => "Recov",
-        Message::Validate(_) => "Valid",
-        Message::Waiting(_) => "Wait",
-        Message::Executed(_) => "Exec",
-        Message::FetchSnapshot(_) => "FetchS",
-        Message::SnapshotPart(_) => "Part",
-        Message::Commit(_) | Message::Nack(_) | Message::Fetch(_) | Message::Truncated(_) => {
-            message.kind().name()
-        }
-    }
-}
-
-/// Returns the first text that fits into `columns`, or an empty one.
-pub(crate) fn fitting(texts: &[String], columns: usize) -> String {
-    texts.iter().find(|text| text::width(text) <= columns).cloned().unwrap_or_default()
-}
-
-/// Returns the outcome of an event as a short note, with or without attributes, and the phase that
-/// it led to.
-pub(crate) fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) {
-    let mut parts: Vec<String> = Vec::new();
-    let mut phase = None;
-    let mut committed = None;
-    let mut executed = 0;
-    for event in entry.events() {
-        // A single commit can lead to thousands of executions.
-        if parts.len() >= PARTS_MOST && !matches!(event, Event::Change(_)) {
-            executed += usize::from(matches!(event, Event::Executed { .. }));
-            continue;
-        }
-        match event {
-            Event::Status(change) => {
-                parts.push(change_in_short(change, with_attributes));
-                phase = Some(change.to);
-                committed = change.to.is_committed().then_some(change.instance);
-            }
-            // A commit and the execution of the same instance share a part.
-            Event::Executed { instance, .. } => {
-                phase = Some(Phase::Executed);
-                match parts.last_mut() {
-                    Some(last) if committed == Some(*instance) => last.push_str(" X"),
-                    _ => parts.push(format!("{instance} X")),
-                }
-                committed = None;
-            }
-            Event::Blocked { instance, on, .. } => {
-                parts.push(format!("{instance} waits for {on}"));
-            }
-            Event::Ignored { reason, .. } => parts.push(format!("ignored: {reason}")),
-            Event::Recovering { instance, ballot } => {
-                parts.push(format!("recovers {instance} {ballot}"));
-            }
-            Event::Joined { ballot, .. } => parts.push(format!("joins {ballot}")),
-            Event::RuleApplied { rule, .. } => parts.push(format!("rule {}", rule.name())),
-            Event::Truncated { up_to, .. } => parts.push(format!("truncates {up_to}")),
-            Event::Lagging { .. } => parts.push("lags too far".to_owned()),
-            Event::Change(change) => parts.push(members::note(change)),
-            Event::CaughtUp => parts.push("caught up".to_owned()),
-            Event::SnapshotInstalled { from, .. } => {
-                parts.push(format!("installs {from}'s snapshot"));
-            }
-            Event::HeldBack { .. } => parts.push("defers it".to_owned()),
-            Event::Repeated { request } => parts.push(format!("{request} repeated")),
-            // The pane 'Event' lists these. Here they would hide the outcome.
-            Event::Silent { .. }
-            | Event::AnswersAgain { .. }
-            | Event::Proposed { .. }
-            | Event::Searched { .. }
-            | Event::Members { .. }
-            | Event::TimerFired(_) => {}
-        }
-    }
-    if executed > 0 {
-        phase = Some(Phase::Executed);
-        parts.push(format!("{executed} more X"));
-    }
-    (parts.join(", "), phase)
-}
-
-fn change_in_short(change: &StatusChange, with_attributes: bool) -> String {
-    let path = match (&change.cause, change.path()) {
-        (Cause::SlowPath { .. }, _) => " SLOW",
-        (Cause::BeyondCut, _) => " NO-OP",
-        (Cause::Committed { .. }, _) => "",
-        (_, Some(Path::Fast)) => " FAST",
-        (_, Some(Path::Recovery)) => " RECOVERED",
-        _ => "",
+        ("adds", "differs")
     };
-    let changed = change.before != change.after || change.from == Phase::Initial;
-    let attributes =
-        if changed && with_attributes { format!(" {}", change.after) } else { String::new() };
-    format!("{} {}{path}{attributes}", change.instance, change.to.letter())
+    let unusual = [
+        (occurs(&|mark| mark.addition.is_some()), format!("+ {adds}")),
+        (
+            occurs(&|mark| mark.arrow.is_some_and(|arrow| arrow.differs)),
+            format!("{DIFFERS} {differs}"),
+        ),
+        (occurs(&|mark| mark.has_fate(Fate::InFlight)), format!("{IN_FLIGHT} in flight")),
+        (occurs(&|mark| mark.has_fate(Fate::Lost)), format!("{LOST} lost")),
+    ];
+    let phases = Phase::ALL.map(|phase| {
+        (occurs(&|mark| mark.phase == Some(phase)), format!("{} {phase}", phase.letter()))
+    });
+    let other = (occurs(&|mark| on_line(mark, false) == STEP), format!("{STEP} other step"));
+    let mut legend = String::new();
+    let meanings = unusual.into_iter().chain(phases).chain([other]);
+    for (_, meaning) in meanings.filter(|(is_due, _)| *is_due) {
+        let longer = format!("{legend} {meaning} ");
+        if text::width(&longer) <= columns {
+            legend = longer;
+        }
+    }
+    Line::styled(legend, theme.dim())
 }
 
-/// The mark of a reply that differs from the proposal.
-const DIFFERS: &str = "DIFF";
+/// The columns before the words of a client.
+pub(super) const CLIENT_ARROW: i32 = 2;
 
-/// The maximum number of parts in a note.
-const PARTS_MOST: usize = 4;
+const STEP: &str = "•";
+const DIFFERS: &str = "≠";
+const IN_FLIGHT: &str = "○";
+const LOST: &str = "×";
+const CRASH: &str = "✗";
+
+/// The width from which the legend has room for whole phrases.
+const LONG_LEGEND: usize = 110;
+
+/// The width of two added dependencies.
+const ADDITION_COLUMNS_MAX: usize = 13;

@@ -28,6 +28,18 @@ pub(crate) fn render_on_edge(frame: &mut Frame, edge: Rect, legend: Line) {
     }
 }
 
+/// Draws the meaning of the letters of phases, and that of the attributes if both leave room for the way back from an
+/// enlarged pane.
+pub(crate) fn render_for_entries(frame: &mut Frame, area: Rect, theme: Theme) {
+    const WAY_BACK: usize = 28;
+    let attributes = Span::styled(" seq {deps}, + added to the proposal ", theme.dim());
+    let mut legend = phases(theme);
+    if attributes.width() + legend.width() + WAY_BACK <= usize::from(area.width) {
+        legend.spans.insert(0, attributes);
+    }
+    render(frame, area, legend);
+}
+
 /// Returns the meaning of the letters of phases.
 pub(crate) fn phases(theme: Theme) -> Line<'static> {
     let meaning =

@@ -42,14 +42,3 @@ pub(crate) fn note(event: &ChangeEvent) -> String {
         ChangeEvent::Removed(_) => "removed".to_owned(),
     }
 }
-
-/// Returns the sign of an event that is a boundary in the life of a replica.
-pub(crate) fn sign(event: &ChangeEvent) -> Option<&'static str> {
-    match event {
-        ChangeEvent::Sealed(_) => Some("S"),
-        ChangeEvent::Closed(_) => Some("D"),
-        ChangeEvent::Started(_) | ChangeEvent::Entered(_) => Some("E"),
-        ChangeEvent::Removed(_) => Some("╨"),
-        ChangeEvent::Voted(..) | ChangeEvent::Fetching(..) | ChangeEvent::Established(_) => None,
-    }
-}

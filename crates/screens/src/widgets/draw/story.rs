@@ -74,6 +74,10 @@ pub(crate) fn other_countdown(cx: &Context) -> Option<String> {
     let (about, sentence) =
         cx.waits().countdown_sentence().filter(|(about, _)| *about != Some(story.id))?;
     let Some(id) = about else { return Some(sentence) };
+    // Below a finished write, it would read as the next turn. That command is the next subject.
+    if story.is_over {
+        return None;
+    }
     let command = cx.view().payload(id).map(|payload| command_name::of(id, payload, cx));
     let name = command.map_or_else(|| id.to_string(), |command| text::cut(&command, COMMAND_MAX));
     Some(format!("{name}: {sentence}"))

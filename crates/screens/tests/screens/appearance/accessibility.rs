@@ -82,7 +82,7 @@ fn a_selection_is_marked_and_reversed() {
     for (keys, size) in [("1", LARGE), ("2", SMALL), ("3", LARGE), ("8", SMALL)] {
         let mut user = User::held(size);
         user.press(keys);
-        let (x, y) = user.find("│►").expect("a mark");
+        let (x, y) = user.find(if keys == "2" { "►•" } else { "│►" }).expect("a mark");
         let buffer = user.buffer();
         let row = (x..buffer.area.width).map(|x| buffer[(x, y)].modifier);
         assert!(row.into_iter().any(|style| style.contains(Modifier::REVERSED)), "{keys}");

@@ -49,14 +49,12 @@ fn space_time_at_every_zoom_level() {
         user.press("k k k h +");
         assert_screen!(format!("space_time_cone_{name}"), user);
         let mut user = space_time::open(ScriptedCluster::conflict(), size);
-        user.press("b l l H");
-        assert_screen!(format!("space_time_folded_{name}"), user);
+        user.press("k H");
+        assert_screen!(format!("space_time_hidden_lane_{name}"), user);
         let mut user =
             space_time::open(ScriptedCluster::after(&["burst 40 conflict=50", "settle"]), size);
         user.press("- - -");
-        assert_screen!(format!("space_time_overview_{name}"), user);
-        user.app.settings_mut().ascii = true;
-        assert_screen!(format!("space_time_overview_ascii_{name}"), user);
+        assert_screen!(format!("space_time_many_{name}"), user);
         let mut user = space_time::open(space_time::message_outcomes(), size);
         user.app.settings_mut().ascii = true;
         user.app.settings_mut().theme = Theme::Mono;
@@ -187,12 +185,11 @@ fn metrics() {
 }
 
 #[test]
-fn the_timeline_marks_recovered_instances() {
+fn the_trace_marks_recovered_instances() {
     let lines = ["hold kind=PreAcceptReply", "put x 1 @R0", "settle", "crash R0", "sleep 10s"];
     let user = User::with(ScriptedCluster::after(&lines), LARGE);
     let text = user.text();
-    let timeline = text.lines().find(|line| line.contains("[p] back")).unwrap();
-    assert!(timeline.contains("●R0.0 recovery"), "{text}");
+    assert_eq!(text.matches("recovered, executes").count(), 1, "{text}");
 }
 
 #[test]

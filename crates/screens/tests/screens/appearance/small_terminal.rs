@@ -77,9 +77,12 @@ fn the_counts_of_a_recovery_omit_nothing() {
     viewer.watch_for("after a recovery", 10);
     let text = viewer.user.text();
     assert!(text.contains("fast 1 slow 0 recovered 1") && text.contains(" 34 sent "), "{text}");
+    // A pause leaves the counters only four rows.
+    viewer.enter("pause");
     let counters = ["Accept+Reply 4+3", "Commit 8", "Recover+Reply 4+3", "Validate +1 more 12"];
     assert_eq!(rows(&viewer, PaneId::Counters), counters);
 
+    viewer.enter("run");
     viewer.watch(2);
     viewer.enter("put x 3 @R2");
     let counters = rows(&viewer, PaneId::Counters);
@@ -105,11 +108,12 @@ fn a_narrow_cell_shows_the_added_dependency() {
         let held = rows(&viewer, PaneId::Messages);
         let ends: Vec<_> = held[1..].iter().map(|row| row.rsplit(' ').next().unwrap()).collect();
         assert_eq!(ends, ["deps", "same", added, "same"], "{}", viewer.user.text());
+        let text = viewer.user.text();
         assert!(
-            rows(&viewer, PaneId::Trace)[0].contains(&format!("deps {added}")),
-            "{}",
-            viewer.user.text()
+            rows(&viewer, PaneId::Trace)[2].ends_with(&format!("adds {}", &added[1..])),
+            "{text}"
         );
+        assert!(rows(&viewer, PaneId::Logs).concat().contains(added), "{text}");
     }
 }
 

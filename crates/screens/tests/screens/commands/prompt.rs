@@ -227,12 +227,9 @@ fn control_c_quits_only_without_a_line() {
 }
 
 #[test]
-fn answers_stay() {
+fn no_answer_of_a_line_hides_another() {
     let mut user = after("put x 1; put y 2; batch 'get x' 'get y'");
-    assert_shows(&user, " get x = 1; get y = 2 ");
-    assert_shows(&user, "earlier: put y 2 = ok; put x 1 = ok");
-    go(&mut user, "status");
-    assert_shows(&user, "earlier: get y = 2; get x = 1; put y 2 = ok");
+    assert_shows(&user, " get x = 1; get y = 2\n");
     go(&mut user, &format!("batch{}", " 'get x'".repeat(30)));
     let Some(Overlay::Output(output)) = &user.app.window() else { panic!("{}", user.text()) };
     assert_eq!(output.lines, ["get x = 1"; 30]);
@@ -560,6 +557,7 @@ fn quotation_marks_mean_the_same_in_every_command() {
     user.press("Tab Enter");
     assert!(user.text().contains(r#"get "my key" = 1"#), "{}", user.text());
     go(&mut user, r#"trace; filter "put cfg""#);
+    user.press("Esc b");
     let trace = user.rows_of(PaneId::Trace).unwrap();
     let mut lines = trace.iter().filter(|row| !row.trim().is_empty()).peekable();
     assert!(lines.peek().is_some() && lines.all(|row| row.contains("put cfg")), "{trace:#?}");

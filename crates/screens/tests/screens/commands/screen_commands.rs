@@ -1,6 +1,7 @@
 //! Typed screen commands, custom key bindings, copied text, saved pictures and exports.
 
 use epaxos_analysis::export::Format;
+use epaxos_observe::events::trace::TraceLine;
 use epaxos_screens::action::Action;
 use epaxos_screens::action::ScreenAction;
 use epaxos_screens::app::Mode;
@@ -263,8 +264,10 @@ fn the_copy_key_copies_the_selection() {
     user.press("y");
     assert!(user.text().contains("nothing is selected here"), "{}", user.text());
     assert_eq!(user.effects, []);
-    let line = user.panes().of::<TracePane>().list.selected(user.view()).unwrap().to_string();
-    assert_eq!(copied(&mut user, "Tab y"), line);
+    let step = user.panes().of::<TracePane>().list.selected_step(user.view()).unwrap();
+    let events = TraceLine::texts(step);
+    assert_eq!(copied(&mut user, "Tab y"), events);
+    assert_eq!(copied(&mut user, "b y"), events.lines().last().unwrap());
     user.focus(PaneId::Instances);
     let instance = copied(&mut user, "k y");
     assert!(instance.starts_with("R0.0 put x 1\n  R0 executed slow"), "{instance}");

@@ -91,9 +91,6 @@ fn answers_stay_with_their_own_run() {
         viewer.watch(1);
         assert!(!viewer.user.text().contains("put x 1 = ok"), "{}", viewer.user.text());
     }
-    viewer.watch_for("earlier: put y 2 = ok", 0);
-    viewer.enter("now");
-    viewer.watch_for("earlier: put x 1 = ok", 0);
 }
 
 #[test]

@@ -297,8 +297,7 @@ fn the_lesson_on_the_space_time_diagram_shows_it_at_every_step() {
         while user.app.context().lesson().and_then(|it| it.step()).is_some() {
             for key in ["a", "n"] {
                 let screen = user.text();
-                let lanes = screen.lines().find_map(|line| line.split_once("  client  "));
-                assert!(lanes.is_some_and(|(_, lanes)| lanes.contains("R2")), "{screen}");
+                assert!(screen.contains("│R2 ─") && screen.contains("put x 1 (R0.0)"), "{screen}");
                 assert_shows(&user, &format!("#{} ", user.view().log.len() - 1));
                 user.press(key);
             }
@@ -309,7 +308,7 @@ fn the_lesson_on_the_space_time_diagram_shows_it_at_every_step() {
 #[test]
 fn the_panes_show_what_a_step_is_about() {
     for (lesson, steps, texts) in [
-        ("match", 2, &["R2 → R0 PreAcceptReply R0.0 seq=2 deps={R1.0}"][..]),
+        ("match", 2, &["R0.0 1 {}       differs: adds R1.0"][..]),
         ("two-ballots", 4, &["ballot  voted", "b2.R3  b0.R0", "b2.R3  b1.R2"]),
         ("two-ballots", 4, &["   b2.R3       │"]),
         ("wide-area", 1, &["R4 EU     77    137    129    221"]),

@@ -100,6 +100,7 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
 fn messages_stand_still_on_request() {
     for reduces in [false, true] {
         let mut user = visitor((120, 40));
+        enter(&mut user, "stage");
         user.app.settings_mut().reduces_motion = reduces;
         user.wait(10);
         enter(&mut user, "put z 1");

@@ -149,7 +149,7 @@ fn a_held_view_says_that_its_instance_is_truncated_and_stays() {
     user.meanwhile(&["burst 27", "settle"]);
     assert_shows(
         &user,
-        &["Logs: R0.0 truncated", "R0.0 is executed and truncated", "has executed R0.0"],
+        &["Logs: R0.0 truncated", "R0.0 is executed and truncated", "R0, R1 and R2 truncated it"],
     );
     assert!(!user.text().contains("No replica knows"), "{}", user.text());
     let oldest = |user: &User| user.rows_of(PaneId::Logs).unwrap()[1].clone();

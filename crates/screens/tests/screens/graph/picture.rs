@@ -87,7 +87,7 @@ fn the_graph_screen_has_room_for_twelve_instances() {
 #[test]
 fn the_first_command_appears_without_any_edge() {
     let mut user = picture_of(ScriptedCluster::new(5));
-    assert!(pane(&user).contains("Egalitarian Paxos"), "{}", pane(&user));
+    assert!(pane(&user).contains("Each instance appears here"), "{}", pane(&user));
     run(&mut user, &["put x 1", "settle"]);
     let text = pane(&user);
     assert!(text.contains("R0.0 put x 1") && text.contains("R0.0 has no dependencies"), "{text}");
@@ -105,13 +105,13 @@ fn nodes_lie_in_the_lanes_of_their_leaders_in_the_order_of_execution() {
 }
 
 #[test]
-fn a_new_instance_moves_no_other_node_while_it_has_room() {
+fn a_new_instance_moves_no_other_node_while_it_has_a_lane_and_room() {
     let mut user =
         picture_of(ScriptedCluster::after(&["put x 1", "settle", "get x @R3", "settle"]));
     let before = nodes(&user);
-    run(&mut user, &["put x 2 @R1", "settle"]);
+    run(&mut user, &["put x 2 @R0", "settle"]);
     assert_eq!(nodes(&user)[..2], before);
-    assert_eq!(names(&user), ["R0.0", "R3.0", "R1.0"]);
+    assert_eq!(names(&user), ["R0.0", "R3.0", "R0.1"]);
 }
 
 #[test]

@@ -120,14 +120,14 @@ fn a_write_of_a_removed_replica_stands_before_a_read_of_the_next_epoch() {
 
 #[test]
 fn the_logs_mark_what_interferes_with_the_selection_in_one_order() {
-    let mut user = after(5, "burst 8 conflict=50;settle", LARGE);
+    let mut user = after(5, "burst 8 conflict=50;settle", (162, 40));
     let log = &user.view().replicas[0];
     let is_hot = |id: &&InstanceId| log.instance(**id).unwrap().payload.to_string().contains("hot");
     let hot: Vec<InstanceId> = log.executed.iter().filter(is_hot).copied().collect();
     select(&mut user, hot[1]);
     let lines = pane(&user, PaneId::Logs);
     let column = |at: usize, marks: &'static str| -> Vec<InstanceId> {
-        let cells = lines.iter().map(|it| it.chars().skip(at * 18).take(18).collect::<String>());
+        let cells = lines.iter().map(|it| it.chars().skip(at * 32).take(16).collect::<String>());
         cells.filter(|it| it.starts_with(|c| marks.contains(c))).flat_map(|it| names(&it)).collect()
     };
     assert!((0..5).all(|at| column(at, "•►") == hot), "{}", user.text());

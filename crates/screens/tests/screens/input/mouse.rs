@@ -9,7 +9,7 @@ use epaxos_testkit::monitor::viewer::Viewer;
 
 #[test]
 fn a_click_chooses_the_leader_and_leaves_the_keys_at_the_prompt() {
-    for (size, place) in [(SMALL, "at R1"), (LARGE, "at R1"), (LARGE, "R1  │")] {
+    for (size, place) in [(SMALL, "at R1"), (LARGE, "at R1"), ((200, 60), "R1  │")] {
         let mut viewer = Viewer::new(5, size, &["put x 1"]);
         viewer.user.app.settings_mut().front_end = FrontEnd::Terminal;
         viewer.watch(3);

@@ -60,12 +60,12 @@ fn the_numbers_of_a_batch_name_their_units() {
     for part in [
         "answer latency 3 commands 2.0ms",
         "fast path 3 commands 2.0ms",
-        "requests all R0 R1 R2 R3 R4\n proposals 3 3 0",
-        "instances led all R0 R1 R2 R3 R4\n fasts 1 1 0",
+        "requests all R0 R1 R2 R3 R4\n proposed 3 3 0",
+        "instances led all R0 R1 R2 R3 R4\n fast path 1 1 0",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }
-    for zero in ["slow", "Accept ", "blips", "ignored"] {
+    for zero in ["slow", "Accept ", "waited", "ignored"] {
         assert!(!text.contains(&format!("\n {zero}")), "{zero}\n{text}");
     }
 }
@@ -75,7 +75,7 @@ fn a_wide_overview_gives_its_room_to_text() {
     for size in [(180, 56), (200, 60)] {
         let text = User::conflict(size).text();
         let (text, _player) = text.split_once("[p] back").unwrap();
-        let line = "R3 R4.0 committed seq=2 deps={R0.0} (Commit from R4, slow path)";
+        let line = "commits, executes R0.0 R4.0, answers ok";
         assert!(text.contains(line) && text.contains("received") && !text.contains("… "), "{text}");
     }
     let text = User::held((200, 60)).text();

@@ -112,11 +112,13 @@ fn check(run: &mut RandomRun) -> Traced {
     assert_eq!(first("answer latency"), traced.answers, "{run}");
     assert_eq!(first("commit latency"), traced.commands.iter().sum::<u64>(), "{run}");
     assert_eq!(["fast path", "slow path", "recovered"].map(first), traced.commands, "{run}");
-    assert_eq!(
-        [first("fasts"), first("slows"), run.user.view().recovered],
-        traced.instances,
-        "{run}"
-    );
+    let text = run.user.text();
+    let led = text.split_once("instances led").map_or("", |(_, rows)| rows);
+    let [fast, slow] = ["fast path", "slow path"].map(|name| {
+        led.split_once(name)
+            .map_or(0, |(_, row)| row.split_whitespace().next().unwrap().parse().unwrap())
+    });
+    assert_eq!([fast, slow, run.user.view().recovered], traced.instances, "{run}");
     for (name, count) in &traced.counters {
         assert_eq!(first(name), *count, "{name}: {run}");
     }

@@ -55,7 +55,7 @@ fn the_p99_leads_to_the_slowest_request_its_path_and_the_lost_message() {
     assert_screen!("critical_path_80x24", user);
 
     user.press("Enter");
-    assert_shows(&user, &["►#8", "─Commit────x"]);
+    assert_shows(&user, &["►×", "#8 R3 → R4 Commit R3.0: dropped"]);
 }
 
 #[test]
@@ -197,9 +197,9 @@ fn the_number_of_a_step_asks_about_it() {
 }
 
 #[test]
-fn the_player_names_the_replica_that_is_out_of_reach() {
+fn the_trace_names_the_replica_that_is_out_of_reach() {
     let mut user = person(ScriptedCluster::new(5));
     user.resize(120, 40);
     go(&mut user, "unreachable R4 R1");
-    assert_shows(&user, &["[#0 R4 cannot reach {R1}]"]);
+    assert_shows(&user, &["R4 unreachable", "cannot reach {R1}"]);
 }

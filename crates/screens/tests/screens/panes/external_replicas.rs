@@ -88,7 +88,7 @@ fn check_claims(text: &str) {
 fn no_screen_claims_unseen_state() {
     for (keys, unknown) in [
         ("1", "INFERRED"),
-        ("2", "answers"),
+        ("2", "C committed"),
         ("3", "Execution order unknown"),
         ("4", "unknown"),
         ("4", "? waiting   p50 ?  p99 ?   9.0 messages per command"),

@@ -227,7 +227,7 @@ fn a_panic_appears_in_the_message_the_trace_and_the_header() {
     let message = "index out of bounds: the len is 3 but the index is 3";
     assert!(text.contains(&format!("! R3 has failed: {message}")), "{text}");
     assert!(text.contains("R3 DOWN"), "{text}");
-    assert!(text.contains("R3 fails: index out of bounds: the len is 3"), "{text}");
+    assert!(text.contains("R3 panic") && text.contains("index out of bounds: th"), "{text}");
     // The details of the instance explain why R3 stops reporting on it.
     user.focus(PaneId::Detail);
     let text = user.text();

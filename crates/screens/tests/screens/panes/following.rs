@@ -14,7 +14,7 @@ use epaxos_testkit::monitor::user::User;
 fn follows(user: &User) -> [bool; 3] {
     [
         user.panes().of::<TracePane>().list.follow,
-        user.panes().of::<SpaceTimePane>().rows.follow,
+        user.panes().of::<SpaceTimePane>().cursor.steps.follow,
         user.app.context().selection.follow,
     ]
 }
@@ -23,10 +23,11 @@ fn follows(user: &User) -> [bool; 3] {
 fn at_the_end(user: &User) -> [bool; 2] {
     let view = user.view();
     let last = view.log.len().checked_sub(1);
-    let line = user.panes().of::<TracePane>().list.selected(view).map(|line| line.entry.id);
+    let line = user.panes().of::<TracePane>().list.selected_step(view).map(|entry| entry.id);
     [
         line == last,
-        user.panes().of::<SpaceTimePane>().rows.entry(view).map(|entry| entry.id) == last,
+        user.panes().of::<SpaceTimePane>().cursor.steps.selected_step(view).map(|entry| entry.id)
+            == last,
     ]
 }
 
@@ -64,9 +65,12 @@ fn a_list_scrolled_after_a_breakpoint_stays_until_the_cluster_continues() {
         user.press("Tab");
     }
     user.press("k k");
-    let line = user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n);
+    let line = user.panes().of::<TracePane>().list.selected_step(user.view()).map(|entry| entry.id);
     command(&mut user, "unbreak");
-    assert_eq!(user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n), line);
+    assert_eq!(
+        user.panes().of::<TracePane>().list.selected_step(user.view()).map(|entry| entry.id),
+        line
+    );
     command(&mut user, "run");
     assert_eq!((follows(&user), at_the_end(&user)), ([true; 3], [true; 2]));
 }
@@ -76,15 +80,16 @@ fn continuing_or_going_back_after_a_link_resumes_following() {
     for back in [false, true] {
         let mut user = User::conflict(LARGE);
         user.press("2 G w");
-        assert!(user.panes().of::<SpaceTimePane>().rows.follow);
+        assert!(user.panes().of::<SpaceTimePane>().cursor.steps.follow);
         user.press("j Enter");
         assert!(
-            !user.panes().of::<SpaceTimePane>().rows.follow && user.shown() == Screen::SpaceTime
+            !user.panes().of::<SpaceTimePane>().cursor.steps.follow
+                && user.shown() == Screen::SpaceTime
         );
         if back {
             user.press("Esc");
             assert!(
-                user.panes().of::<SpaceTimePane>().rows.follow,
+                user.panes().of::<SpaceTimePane>().cursor.steps.follow,
                 "going back restores following"
             );
         }
@@ -99,10 +104,21 @@ fn continuing_or_going_back_after_a_link_resumes_following() {
 fn the_target_of_a_link_stays_until_the_user_acts() {
     let mut user = User::conflict(LARGE);
     user.press("2 k k w j Enter");
-    let target = user.panes().of::<SpaceTimePane>().rows.entry(user.view()).map(|entry| entry.id);
+    let target = user
+        .panes()
+        .of::<SpaceTimePane>()
+        .cursor
+        .steps
+        .selected_step(user.view())
+        .map(|entry| entry.id);
     user.meanwhile(&["put z 1 @R3", "settle"]);
     assert_eq!(
-        user.panes().of::<SpaceTimePane>().rows.entry(user.view()).map(|entry| entry.id),
+        user.panes()
+            .of::<SpaceTimePane>()
+            .cursor
+            .steps
+            .selected_step(user.view())
+            .map(|entry| entry.id),
         target
     );
     command(&mut user, "put z 2 @R3");
@@ -128,9 +144,12 @@ fn scrolling_back_stops_following_and_the_end_resumes_it() {
     assert!(user.panes().of::<TracePane>().list.follow);
     user.press("k k");
     assert!(!user.panes().of::<TracePane>().list.follow);
-    let seen = user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n);
+    let seen = user.panes().of::<TracePane>().list.selected_step(user.view()).map(|entry| entry.id);
     user.meanwhile(&["put z 1", "settle"]);
-    assert_eq!(user.panes().of::<TracePane>().list.selected(user.view()).map(|line| line.n), seen);
+    assert_eq!(
+        user.panes().of::<TracePane>().list.selected_step(user.view()).map(|entry| entry.id),
+        seen
+    );
     user.press("G");
     assert!(user.panes().of::<TracePane>().list.follow);
 }

@@ -93,14 +93,14 @@ fn the_diagram_marks_the_seal_the_cut_and_the_start() {
     for (size, name) in SIZES {
         let mut user = after(3, &["pause;replace R2;deliver kind=Seal to=R1", CUT], size);
         user.press("2");
-        assert_shows(&user, &["sealed {}", "epoch 1", "║", "┊"]);
+        assert_shows(&user, &["• sealed", "• epoch 1", "═", "┄"]);
         assert_screen!(format!("members_space_time_{name}"), user);
         user.press("g");
-        assert_shows(&user, &["empty disk"]);
+        assert_shows(&user, &["►• wipe"]);
     }
     let mut user = after(3, &[SEALED, CUT], LARGE);
     user.press("2");
-    assert_shows(&user, &["D◄", "cut {R0.1 R1.0}"]);
+    assert_shows(&user, &["• cut"]);
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn the_prompt_leaves_a_removed_replica() {
 
 #[test]
 fn selections_survive_a_position_with_fewer_replicas() {
-    let mut user = after(3, &["put x 1;resize 5;settle;put x 2 @R4;settle"], LARGE);
+    let mut user = after(3, &["put x 1;resize 5;settle;put x 2 @R4;settle"], (200, 60));
     for line in ["@R4", "observer R4"] {
         command(&mut user, line);
     }

@@ -157,7 +157,7 @@ impl Session {
                     last_executed(&self.viewer.user).is_none_or(|id| names(&rows.join(" "), id))
                 }
                 PaneId::Graph => subject(&self.viewer).is_none_or(|id| self.has_node(&rows, id)),
-                PaneId::Trace => self.has_last_line(&rows),
+                PaneId::Trace => self.has_last_step(&rows),
                 _ => self.has_all_messages(&rows),
             };
             assert!(shows_present, "{pane:?} shows the past: {}", self.describe());
@@ -188,15 +188,11 @@ impl Session {
         names(&shown, id) || command.is_some_and(|command| shown.contains(&command))
     }
 
-    fn has_last_line(&self, rows: &[String]) -> bool {
+    fn has_last_step(&self, rows: &[String]) -> bool {
         let view = self.viewer.user.view();
-        let Some(last) = view.trace.back() else { return true };
         let number = |row: &String| row.split_once('#')?.1.split(' ').next()?.parse::<u64>().ok();
-        let numbered = rows[1..rows.len() - 1].iter().filter(|row| row.chars().nth(2) == Some('#'));
-        let start: String = format!("{last:#}").chars().take(7).collect();
-        let last_row = rows[1..rows.len() - 1].iter().rfind(|row| row.contains('R'));
-        numbered.filter_map(number).next_back() == Some(last.entry.id)
-            && last_row.is_some_and(|row| row.contains(&start))
+        rows[1..rows.len() - 1].iter().filter_map(number).next_back()
+            == view.log.len().checked_sub(1)
     }
 
     /// The title has the total, and the rows add up to it.

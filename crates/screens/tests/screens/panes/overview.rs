@@ -29,7 +29,8 @@ fn log(user: &User, replica: usize) -> Vec<String> {
         let [start, end] = [replica, replica + 1].map(|index| cells.len() * index / replicas);
         String::from_iter(&cells[start..end]).split_whitespace().collect::<Vec<_>>().join(" ")
     };
-    lines(user, PaneId::Logs)[1..].iter().map(entry).filter(|it| !it.is_empty()).collect()
+    let is_entry = |row: &String| !row.is_empty() && !row.starts_with("seq ");
+    lines(user, PaneId::Logs)[1..].iter().map(entry).filter(is_entry).collect()
 }
 
 /// Returns the column and the row of a text in the picture of the cluster.
@@ -70,7 +71,7 @@ fn each_log_has_the_order_and_the_knowledge_of_its_replica() {
     assert_eq!(log(&user, 2), ["•R0.0 P put x 1"]);
     assert!(log(&user, 3).is_empty());
     // R0 has added a dependency, which the leader does not know yet.
-    assert!(user.text().contains("R4.0 has no dependencies at R4"), "{}", user.text());
+    assert!(user.text().contains("at R4, but R0 adds R0.0"), "{}", user.text());
     let user = User::conflict(LARGE);
     for (index, replica) in user.view().replicas.iter().enumerate() {
         let log = log(&user, index);
@@ -110,7 +111,7 @@ fn a_long_log_shows_where_each_replica_stands() {
 #[test]
 fn held_messages_show_their_dependencies_whole() {
     let script = ["put x 1 @R1", "put x 2 @R2", "put x 3 @R3", "settle", "pause", "put x 4"];
-    let user = User::with(ScriptedCluster::after(&script), LARGE);
+    let user = User::with(ScriptedCluster::after(&script), (150, 40));
     assert!(lines(&user, PaneId::Messages)[1].contains("{R1.0 R2.0 R3.0}"), "{}", user.text());
 }
 
@@ -134,7 +135,7 @@ fn ascii_gives_each_cell_one_character() {
     let mut user = User::with(ScriptedCluster::after(&["put 日本 値", "settle"]), LARGE);
     user.app.settings_mut().ascii = true;
     assert!(user.buffer().content.iter().all(|cell| cell.symbol().len() == 1));
-    assert_eq!(log(&user, 0), [">R0.0 X ????=??"]);
+    assert_eq!(log(&user, 0), [">R0.0 X put ???? ??"]);
 }
 
 #[test]
@@ -184,7 +185,7 @@ fn the_counters_have_only_kinds_that_occurred() {
 
 #[test]
 fn a_message_travels_in_the_picture_after_its_cause_and_then_all_is_still() {
-    let mut user = User::new(LARGE);
+    let mut user = User::new(WIDE);
     user.wait(0);
     user.press(":");
     user.type_in("put x 1");
@@ -200,13 +201,13 @@ fn a_message_travels_in_the_picture_after_its_cause_and_then_all_is_still() {
     }
     seen.dedup();
     assert_eq!(seen, ["●P", "○P", "●C"]);
-    assert_eq!(lines(&user, PaneId::Cluster), lines(&User::new(LARGE), PaneId::Cluster));
+    assert_eq!(lines(&user, PaneId::Cluster), lines(&User::new(WIDE), PaneId::Cluster));
 }
 
 #[test]
 fn the_picture_shows_held_messages_cuts_and_crashes() {
     let script = ["pause", "put x 1", "drop to=R1", "crash R3", "cut R0 R4"];
-    let user = User::with(ScriptedCluster::after(&script), LARGE);
+    let user = User::with(ScriptedCluster::after(&script), WIDE);
     let distance = |a, b| {
         let [(ax, ay), (bx, by)] = [a, b].map(|it| in_picture(&user, it).expect(it));
         ax.abs_diff(bx) + 2 * ay.abs_diff(by)
@@ -219,7 +220,7 @@ fn the_picture_shows_held_messages_cuts_and_crashes() {
 #[test]
 fn distant_sites_are_distant_in_the_picture() {
     for name in ["revisited-5", "sosp-5", "fantoch-aws-5"] {
-        let user = User::with(ScriptedCluster::after(&[&format!("topology {name}")]), LARGE);
+        let user = User::with(ScriptedCluster::after(&[&format!("topology {name}")]), WIDE);
         let topology = user.view().conditions.topology.clone().unwrap();
         let place = |id| in_picture(&user, &format!("{id} ")).expect("every replica has a name");
         let mut links: Vec<_> = epaxos_observe::network::links::LinkId::all(5).collect();
@@ -275,7 +276,7 @@ fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
 }
 
 #[test]
-fn the_title_of_the_logs_stays_and_earlier_answers_leave() {
+fn the_title_of_the_logs_stays() {
     for size in [SMALL, LARGE] {
         let mut viewer = Viewer::new(5, size, &["put x 1"]);
         let title = |viewer: &Viewer| {
@@ -287,24 +288,115 @@ fn the_title_of_the_logs_stays_and_earlier_answers_leave() {
             viewer.enter(line);
             assert_eq!(title(&viewer), first);
         }
-        viewer.watch(5);
-        viewer.watch_for("earlier: put x 3 = ok", 0);
-        viewer.watch(6);
-        let text = viewer.user.text();
-        assert!(text.contains("get x = 3") && !text.contains("earlier:"), "{text}");
     }
 }
 
-/// A reply that adds dependencies to the proposal prevents the fast path.
 #[test]
-fn only_replies_that_agree_are_marked_ok() {
-    let mut user = User::held((120, 40));
-    user.press("2 f -");
-    let screen = user.text();
-    assert!(screen.contains("DIFF R0.0") && !screen.contains("OK R0.0"), "{screen}");
-    let agrees = ScriptedCluster::after(&["pause", "put x 1", "deliver kind=PreAccept"]);
-    let mut user = User::with(agrees, (120, 40));
-    user.press("2 f -");
-    let screen = user.text();
-    assert!(screen.contains("OK") && !screen.contains("DIFF"), "{screen}");
+fn one_write_and_the_attributes_of_a_conflict_are_whole() {
+    let earlier = ["put a 1 @R1", "put b 1 @R2", "put c 1 @R3", "put d 1 @R4", "put e 1"];
+    for (size, view) in [(LARGE, "overview"), (SMALL, "trace")] {
+        let viewer = Viewer::new(5, size, &[&earlier[..], &["put x 1", view]].concat());
+        let trace = lines(&viewer.user, PaneId::Trace).concat();
+        assert!(trace.contains("put x 1") && trace.matches("R0.1").count() == 9, "{trace}");
+    }
+    let mut user = User::with(ScriptedCluster::after(&[&earlier[..], &["settle"]].concat()), LARGE);
+    user.meanwhile(&["pause", "put x 1", "put x 2 @R4", "deliver from=R4 to=R1", "step 3"]);
+    let logs = lines(&user, PaneId::Logs).concat();
+    let counts = ["seq 1 {}", "seq 2 {+R0.1}", "seq 2 {+R4.1}"].map(|it| logs.matches(it).count());
+    assert_eq!(counts, [4, 1, 1], "{}", user.text());
+    user.meanwhile(&["step all"]);
+    let logs = lines(&user, PaneId::Logs).concat();
+    assert_eq!(
+        ["{+R0.1}", "{+R4.1}"].map(|it| logs.matches(it).count()),
+        [5, 5],
+        "{}",
+        user.text()
+    );
+    assert!(user.text().contains("┌ Instance R4.1"), "nothing is held\n{}", user.text());
+}
+
+#[test]
+fn no_pane_moves_while_the_user_steps_or_goes_back() {
+    for size in [SMALL, LARGE, WIDE] {
+        let mut viewer = Viewer::new(5, size, &["pause", "put x 1", "put x 2 @R4", "put y 3 @R2"]);
+        let corners = |viewer: &Viewer| {
+            let layout = viewer.user.app.layout();
+            [PaneId::Logs, PaneId::Graph, PaneId::Trace, PaneId::Counters]
+                .map(|pane| layout.pane(pane).unwrap().as_position())
+        };
+        let before = corners(&viewer);
+        for line in ["step"; 36].into_iter().chain(["back 20", "back 14"]) {
+            viewer.enter(line);
+            assert_eq!(corners(&viewer), before, "{}", viewer.user.text());
+        }
+    }
+}
+
+#[test]
+fn the_welcome_has_a_pane_of_its_own_beside_the_four_views() {
+    for size in [SMALL, LARGE] {
+        let user = User::new(size);
+        assert!(lines(&user, PaneId::Detail).concat().contains("write a value"));
+        for title in ["Welcome", "Logs", "Dependencies", "Trace", "Messages"] {
+            assert!(user.text().contains(&format!(" {title} ─")), "{}", user.text());
+        }
+    }
+}
+
+#[test]
+fn an_answer_that_a_pane_shows_opens_no_window() {
+    let mut viewer = Viewer::new(5, LARGE, &["put x 1", "put x 2 @R1", "why R0.0"]);
+    let text = viewer.user.text();
+    assert!(viewer.user.app.window().is_none() && text.contains("Why did R0.0"), "{text}");
+    viewer.enter("why R1.0 seq");
+    assert!(viewer.user.app.window().is_some());
+    assert!(Viewer::new(5, SMALL, &["put x 1", "why R0.0"]).user.app.window().is_some());
+}
+
+#[test]
+fn the_graph_has_both_writes_of_a_paused_conflict() {
+    let earlier = ["put x 1", "put y 1 @R1", "put x 3 @R2", "put x 7 @R1", "put x 4 @R4"];
+    let mut viewer =
+        Viewer::new(5, SMALL, &[&earlier[..], &["pause", "put x 5", "put x 6 @R3"]].concat());
+    while !viewer.user.view().in_flight.is_empty() {
+        let graph = lines(&viewer.user, PaneId::Graph).concat();
+        assert!(graph.contains("put x 5") && graph.contains("put x 6"), "{}", viewer.user.text());
+        viewer.enter("step");
+    }
+}
+
+#[test]
+fn the_graph_screen_always_has_the_graph() {
+    for size in [(60, 16), SMALL, LARGE] {
+        let mut viewer = Viewer::new(5, size, &["load 20/s conflict=50", "graph"]);
+        viewer.watch(1);
+        assert!(
+            lines(&viewer.user, PaneId::Graph).concat().contains("◄─"),
+            "{}",
+            viewer.user.text()
+        );
+    }
+    let mut user = User::conflict(SMALL);
+    user.press("3");
+    for pane in [PaneId::Detail, PaneId::Why, PaneId::Execution] {
+        user.focus(pane);
+        assert!(lines(&user, PaneId::Graph).concat().contains("cycle"), "{}", user.text());
+    }
+}
+
+#[test]
+fn a_stop_at_a_component_selects_a_member_and_draws_the_cycle() {
+    // The cycle waits for an earlier write, whose Commit is the step that executes it.
+    let start = ["hold instance=R1.0 kind=Commit to=R2", "put x 0 @R1", "pause"];
+    let conflict = ["put x 1", "put x 2 @R4", "deliver from=R4 to=R1", "step all"];
+    for size in [SMALL, LARGE] {
+        let end = ["break component>1", "release", "step all"];
+        let viewer = Viewer::new(5, size, &[&start[..], &conflict, &end].concat());
+        let text = viewer.user.text();
+        let hit = viewer.user.view().breakpoint_hit.as_ref().unwrap().entry;
+        let input = &viewer.user.view().log.get(hit).unwrap().step.input;
+        assert_eq!(input.instance(), Some("R1.0".parse().unwrap()), "{text}");
+        assert_eq!(viewer.user.app.context().selection.instance, Some("R0.0".parse().unwrap()));
+        assert!(text.contains("cycle") || text.contains("component of 2"), "{text}");
+    }
 }

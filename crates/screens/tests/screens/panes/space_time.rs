@@ -1,14 +1,18 @@
 //! The space-time diagram: its layout and navigation.
 
-use crate::LARGE;
-use epaxos_analysis::explain::proposal;
+use crate::{LARGE, SMALL};
+use epaxos_analysis::diagram::Item;
 use epaxos_observe::events::log::instance_of;
-use epaxos_protocol::terms::message::Message;
 use epaxos_screens::command::ids::{PaneId, Screen};
 use epaxos_screens::panes::space_time::SpaceTimePane;
+use epaxos_screens::panes::trace::TracePane;
+use epaxos_screens::screens::key_bindings;
 
+use crate::time_travel::bookmarks::written;
+use crate::time_travel::branches::command;
 use epaxos_testkit::monitor::scripted_cluster::ScriptedCluster;
 use epaxos_testkit::monitor::user::User;
+use epaxos_testkit::monitor::viewer::Viewer;
 
 /// Opens the space-time diagram of a cluster.
 pub fn open(cluster: ScriptedCluster, size: (u16, u16)) -> User {
@@ -36,222 +40,197 @@ pub fn message_outcomes() -> ScriptedCluster {
     cluster
 }
 
-fn rows(user: &User) -> Vec<String> {
-    user.text().lines().map(str::to_owned).collect()
+/// Returns the line of a replica.
+fn lane(user: &User, name: &str) -> Option<String> {
+    user.rows_of(PaneId::SpaceTime).unwrap().into_iter().find(|row| row.starts_with(name))
+}
+
+fn cursor(user: &User) -> Option<Item> {
+    user.panes().of::<SpaceTimePane>().cursor.item(user.view())
+}
+
+fn steps(user: &User) -> usize {
+    user.panes().of::<SpaceTimePane>().cursor.steps.len(user.view())
 }
 
 #[test]
-fn the_row_of_a_delivery_has_an_arrow_from_sender_to_receiver() {
-    let user = open(ScriptedCluster::held(), (120, 40));
-    let screen = rows(&user);
-    let row = |number: &str| screen.iter().find(|line| line.starts_with(number)).unwrap().clone();
-    let column = |name: &str| screen[3][..screen[3].find(name).unwrap()].chars().count();
-    let columns = ["R0", "R1", "R2", "R3", "R4"].map(column);
-    let at = |line: &str, lane: usize| line.chars().nth(columns[lane] + 1).unwrap();
-    // R4 sends R4-1 to R1.
-    let delivery = row("│ #2 ");
-    assert_eq!((at(&delivery, 1), at(&delivery, 4)), ('●', '┤'));
-    assert!(delivery.contains("◄─R4-1 PreAccept R4.0 seq=1 deps={}"));
-    // An arrow crosses the lanes between its sender and its receiver.
-    assert_eq!(at(&row("│ #1 "), 3), '┼');
+fn a_paused_conflict_shows_who_has_added_what_and_which_replies_differ() {
+    let user = open(ScriptedCluster::held(), SMALL);
+    let lanes = ["R0", "R1", "R2", "R4"].map(|name| lane(&user, name).unwrap());
+    assert!(lanes[0].contains("P+R0.0") && lanes[1].contains("P+R4.0"), "{}", user.text());
+    assert!(!lanes[2].contains('+') && !lanes[3].contains('+'), "{}", user.text());
+    let held = lanes.map(|lane| (lane.matches('○').count(), lane.matches("○≠").count()));
+    assert_eq!(held, [(2, 1), (0, 0), (0, 0), (1, 1)], "{}", user.text());
 }
 
 #[test]
-fn the_diagram_shows_every_outcome_of_a_message() {
-    let user = open(message_outcomes(), (120, 40));
-    let screen = user.text();
-    for sign in ["2│", "x│", "restarts", "crashes ✗", "t timer resend R2.0", "◁", "now"] {
-        assert!(screen.contains(sign), "{sign} is missing:\n{screen}");
-    }
-    // The arrow of a message that its sender gives up ends half-way.
-    let lost = screen.lines().find(|line| line.contains("►#9")).expect("the lost message");
-    assert!(lost.contains("├─PreAcc─────x            │"), "{lost}");
+fn only_a_lost_message_ends_in_a_cross_and_a_crash_breaks_the_line() {
+    let user = open(message_outcomes(), LARGE);
+    let rows = user.rows_of(PaneId::SpaceTime).unwrap();
+    // The duplicate arrives. Its original is dropped, one message finds R4 down, and one is given up.
+    assert_eq!(rows.concat().matches('×').count(), 3, "{}", user.text());
+    assert!(lane(&user, "R3").unwrap().contains("P duplicate"), "{}", user.text());
+    let crashed = lane(&user, "R4").unwrap();
+    let (_, down) = crashed.split_once("✗ crash").unwrap();
+    let (down, up) = down.split_once("restart").unwrap();
+    assert!(!down.contains('─') && up.contains('─'), "{crashed}");
 }
 
 #[test]
-fn the_causal_cone_dims_only_concurrent_events() {
-    let mut user = open(ScriptedCluster::held(), (120, 40));
-    let label = |user: &User, text: &str| {
-        let (x, y) = user.find(text).expect(text);
-        Some(user.buffer()[(x + 3, y)].fg) == user.app.context().theme().dim().fg
+fn the_causal_cone_dims_only_concurrent_steps() {
+    let mut user = open(ScriptedCluster::held(), LARGE);
+    let is_dim = |user: &User, text: &str| {
+        let at = user.find(text).expect(text);
+        Some(user.buffer()[at].fg) == user.app.context().theme().dim().fg
     };
-    // The last event is the delivery of R1's reply to R4. It depends on R4's own proposal and is
-    // concurrent with R0's proposal.
-    assert!(!label(&user, "├─put x 1") && !label(&user, "├─put x 2"));
+    // The last step is the delivery of R1's first reply to R4. R1's second step is concurrent with it.
+    assert!(!is_dim(&user, "P+R4.0"));
     user.press("h");
-    assert!(label(&user, "├─put x 1") && !label(&user, "├─put x 2"));
+    assert!(is_dim(&user, "P+R4.0") && !is_dim(&user, "put x 2"));
     user.press("h");
-    assert!(!label(&user, "├─put x 1"));
+    assert!(!is_dim(&user, "P+R4.0"));
 }
 
 #[test]
-fn hiding_a_lane_hides_its_events_and_keeps_messages_through_it() {
-    let mut user = open(ScriptedCluster::conflict(), (120, 40));
-    let all = user.panes().of::<SpaceTimePane>().rows.rows().len();
-    // R1 sends only replies. Without its lane, R4 receives the reply to its own PreAccept via R1.
-    user.press("l H");
-    assert!(user.panes().of::<SpaceTimePane>().rows.rows().len() < all);
-    let screen = user.text();
-    assert!(screen.contains("without R1"), "{screen}");
-    assert!(!screen.lines().nth(3).unwrap().contains("R1"));
-    assert!(screen.contains("via R1"), "{screen}");
+fn hiding_a_lane_hides_its_steps() {
+    let mut user = open(ScriptedCluster::conflict(), LARGE);
+    let all = steps(&user);
+    let last = user.view().log.iter().next_back().unwrap().step.replica.to_string();
+    user.press("H");
+    assert!(steps(&user) < all && lane(&user, &last).is_none());
+    assert!(user.text().contains(&format!("without {last}")), "{}", user.text());
     user.press("A");
-    assert_eq!(user.panes().of::<SpaceTimePane>().rows.rows().len(), all);
-    // One lane always remains.
+    assert_eq!(steps(&user), all);
     user.press("H H H H H H H");
-    assert_eq!(user.panes().of::<SpaceTimePane>().rows.lanes(5).len(), 1);
-}
-
-#[test]
-fn a_broadcast_is_folded_into_one_row() {
-    let mut user = open(ScriptedCluster::after(&["pause", "put x 1 @R0", "step all"]), (120, 40));
-    let all = user.panes().of::<SpaceTimePane>().rows.rows().len();
-    user.press("b");
-    assert!(user.panes().of::<SpaceTimePane>().rows.rows().len() < all);
-    let screen = user.text();
-    assert!(screen.contains("Commit x4"), "{screen}");
-    user.press("b");
-    assert_eq!(user.panes().of::<SpaceTimePane>().rows.rows().len(), all);
+    let left = user.view().ids().filter(|id| lane(&user, &id.to_string()).is_some());
+    assert_eq!(left.count(), 1, "one lane always remains");
 }
 
 #[test]
 fn scrolling_back_stops_following_and_the_end_resumes_it() {
-    let mut user = open(ScriptedCluster::after(&["burst 30", "settle"]), (80, 24));
-    assert!(user.panes().of::<SpaceTimePane>().rows.follow);
+    let mut user = open(ScriptedCluster::after(&["burst 30", "settle"]), SMALL);
     user.press("k k");
-    assert!(!user.panes().of::<SpaceTimePane>().rows.follow);
-    let screen = user.text();
-    let place = user.panes().of::<SpaceTimePane>().rows.place();
+    let picture = user.rows_of(PaneId::SpaceTime);
     user.meanwhile(&["put z 1", "settle"]);
-    assert_eq!(
-        user.panes().of::<SpaceTimePane>().rows.place().selected,
-        place.selected,
-        "the selection stays"
-    );
     assert!(user.text().contains("Space-time: view pinned, [$] now"));
     user.press("1 2");
-    assert_eq!(
-        user.panes().of::<SpaceTimePane>().rows.place().selected,
-        place.selected,
-        "on return too"
-    );
+    assert_eq!(user.rows_of(PaneId::SpaceTime), picture);
+    user.press("g");
+    assert!(user.text().contains("#0 client → R"), "{}", user.text());
     user.press("G");
-    assert!(user.panes().of::<SpaceTimePane>().rows.follow);
-    assert_ne!(user.text(), screen);
+    assert!(user.text().contains("put z 1 (R0."), "{}", user.text());
+}
+
+#[test]
+fn it_follows_a_load_and_steps_with_the_player() {
+    let mut viewer =
+        Viewer::new(5, SMALL, &["delay 20ms..60ms", "load 20/s conflict=50", "space-time"]);
+    let names_last_step = |viewer: &Viewer| {
+        let last = viewer.user.view().log.len() - 1;
+        let rows = viewer.user.rows_of(PaneId::SpaceTime).unwrap();
+        assert!(rows.last().unwrap().starts_with(&format!("#{last} ")), "{}", viewer.user.text());
+        assert_eq!(cursor(&viewer.user), Some(Item::Step(last)));
+        last
+    };
+    viewer.watch(1);
+    let earlier = names_last_step(&viewer);
+    viewer.watch(1);
+    viewer.enter("pause");
+    let paused = names_last_step(&viewer);
+    viewer.enter("step");
+    assert!(earlier < paused && names_last_step(&viewer) == paused + 1);
+
+    let mut user = open(ScriptedCluster::conflict(), SMALL);
+    let last = user.view().log.len() - 1;
+    user.press("p p");
+    assert_eq!(cursor(&user), Some(Item::Step(last - 2)));
 }
 
 #[test]
 fn keys_deliver_and_drop_the_selected_duplicate() {
     let mut user =
-        open(ScriptedCluster::after(&["pause", "put x 1 @R0", "dup R0-1", "dup R0-1"]), (120, 40));
-    // Messages in flight follow the last event. The second duplicate is the last one.
+        open(ScriptedCluster::after(&["pause", "put x 1 @R0", "dup R0-1", "dup R0-1"]), LARGE);
+    // Messages in flight follow the last step. The second duplicate is the last one.
     user.press("j j j j");
-    let selected =
-        user.panes().of::<SpaceTimePane>().rows.flight(user.view()).expect("a message").envelope.id;
-    assert_eq!(selected.to_string(), "R0-1/2");
+    assert_eq!(cursor(&user), Some(Item::Flight("R0-1/2".parse().unwrap())));
     user.press("Enter");
-    let left: Vec<String> = user
-        .view()
-        .in_flight
-        .iter()
-        .filter(|flight| flight.envelope.to.0 == 2)
-        .map(|flight| flight.envelope.id.to_string())
-        .collect();
-    assert!(
-        left.iter().all(|id| id != "R0-1/2") && left.contains(&"R0-1/1".to_owned()),
-        "{left:?}"
-    );
+    let is_in_flight =
+        |user: &User, id: &str| user.view().in_flight.get(id.parse().unwrap()).is_some();
+    assert!(!is_in_flight(&user, "R0-1/2") && is_in_flight(&user, "R0-1/1"));
     user.press("k");
-    let next =
-        user.panes().of::<SpaceTimePane>().rows.flight(user.view()).expect("a message").envelope.id;
+    let Some(Item::Flight(next)) = cursor(&user) else { panic!("{}", user.text()) };
     user.press("d");
     assert!(user.view().in_flight.get(next).is_none(), "{next} was dropped");
 }
 
 #[test]
-fn a_click_selects_an_event_and_a_filter_narrows_the_rows() {
-    let mut user = open(ScriptedCluster::conflict(), (120, 40));
-    let (column, row) = user.find("│ #30 ").expect("an event");
-    user.click(column + 20, row);
-    assert_eq!(user.panes().of::<SpaceTimePane>().rows.entry(user.view()).unwrap().id, 30);
-    assert_eq!(user.shown(), Screen::SpaceTime);
-    let selected = user.app.context().selection.entry(user.view()).unwrap();
-    assert_eq!(user.app.context().selection.instance, instance_of(selected));
+fn a_click_selects_a_step_in_every_view_and_a_filter_narrows_the_steps() {
+    let mut user = open(ScriptedCluster::conflict(), LARGE);
+    let (column, row) = user.find("P+R4.0").expect("R1 adds a dependency");
+    user.click(column, row);
+    assert_eq!((cursor(&user), user.shown()), (Some(Item::Step(4)), Screen::SpaceTime));
+    let selected = user.panes().of::<TracePane>().list.selected_step(user.view()).unwrap();
+    assert_eq!((selected.id, instance_of(selected)), (4, user.app.context().selection.instance));
     user.press("/");
     user.type_in("kind:Commit");
     user.press("Enter");
-    let entries: Vec<u64> =
-        user.panes().of::<SpaceTimePane>().rows.rows().iter().map(|row| row.entry).collect();
-    assert!(!entries.is_empty());
-    for id in entries {
-        let entry = user.view().log.get(id).unwrap();
-        assert!(entry.step.input.message().unwrap().to_string().contains("Commit"), "{entry:?}");
-    }
+    assert_eq!(steps(&user), 12);
+    assert!(!user.rows_of(PaneId::SpaceTime).unwrap().concat().contains('P'), "{}", user.text());
     user.press("Esc");
-    assert!(!user.panes().of::<SpaceTimePane>().rows.is_filtered());
-    assert_eq!(user.focused(), PaneId::SpaceTime);
+    assert_eq!((steps(&user), user.focused()), (35, PaneId::SpaceTime));
 }
 
 #[test]
-fn lanes_outside_the_screen_are_counted_and_can_be_reached() {
-    let mut cluster = ScriptedCluster::new(9);
-    cluster.run(&["put x 1 @R8"]);
-    let mut user = open(cluster, (80, 24));
-    let heading = |user: &User| rows(user)[3].clone();
-    user.press("Left");
-    assert!(heading(&user).contains("3>") && !heading(&user).contains("R8"), "{}", heading(&user));
-    user.press("l l l l l l l l");
-    assert!(heading(&user).contains("<3") && heading(&user).contains("R8"), "{}", heading(&user));
-}
-
-#[test]
-fn the_lane_of_the_selected_step_is_on_the_screen() {
+fn nine_lanes_fit_and_a_low_pane_has_that_of_the_cursor() {
     let mut cluster = ScriptedCluster::new(9);
     cluster.run(&["put x 1", "settle"]);
-    let mut user = open(cluster, (80, 24));
+    let mut user = open(cluster, SMALL);
+    assert!(user.view().ids().all(|id| lane(&user, &id.to_string()).is_some()), "{}", user.text());
+    user.resize(60, 16);
     for _ in 0..16 {
         let at = user.app.context().selection.entry(user.view()).unwrap().step.replica;
-        assert!(rows(&user)[3].contains(&at.to_string()), "{at}\n{}", user.text());
+        assert!(lane(&user, &at.to_string()).is_some(), "{at}\n{}", user.text());
         user.press("k");
     }
-    user.press("G Left");
-    assert!(rows(&user)[3].contains("R0"), "{}", user.text());
 }
 
 #[test]
-fn every_differing_reply_has_its_mark_however_long_its_arrow_is() {
-    for size in [(120, 120), (200, 120)] {
-        let user = open(ScriptedCluster::conflict(), size);
-        let view = user.view();
-        let replies =
-            view.log.iter().filter_map(|entry| match &entry.step.input.message()?.message {
-                Message::PreAcceptReply(reply) => Some(reply),
-                _ => None,
-            });
-        let differing = replies.filter(|it| proposal(view, it.instance) != Some(&it.attributes));
-        let count = differing.count();
-        assert!(count > 1);
-        assert_eq!(user.text().matches("DIFF R").count(), count, "{}", user.text());
-    }
+fn a_key_file_that_folds_broadcasts_opens_and_changes_nothing_out_of_sight() {
+    let mut user = open(ScriptedCluster::conflict(), LARGE);
+    user.app.settings_mut().keys = key_bindings().with_file("space-time b fold").unwrap();
+    user.press("b");
+    assert_eq!(user.panes().of::<TracePane>().list.len(user.view()), 35);
+    assert!(key_bindings().with_file("trace b step").is_ok());
+}
+
+#[test]
+fn a_slide_tells_commands_apart_and_has_clients_additions_and_duplicates() {
+    let mut user = User::conflict(LARGE);
+    let slide = written(&mut user, "export space-time").text;
+    let colour = |words: &str| {
+        let (before, _) = slide.split_once(&format!("\">{words}</text>")).expect(words);
+        before.rsplit_once('"').unwrap().1.to_owned()
+    };
+    assert_ne!(colour("put x 1 (R0.0)"), colour("put x 2 (R4.0)"));
+    assert_eq!(colour("adds R4.0"), colour("put x 1 (R0.0)"));
+    assert_eq!(slide.matches(">ok<").count(), 3);
+
+    let mut user = User::with(ScriptedCluster::after(&["pause", "put x 1", "dup R0-0"]), LARGE);
+    command(&mut user, "step all");
+    let slide = written(&mut user, "export space-time").text;
+    assert!(
+        slide.contains(">duplicate<") && !slide.contains("dasharray") && !slide.contains(">lost<")
+    );
 }
 
 #[test]
 fn the_arrow_of_a_dropped_message_points_to_its_receiver() {
     let mut user = User::with(message_outcomes(), (200, 60));
     user.focus(PaneId::Trace);
-    user.press("f");
+    user.press("f b");
     for line in ["R3 ⇤ R2 PreAccept", "R3 ⇇ R2 PreAccept"] {
         assert!(user.text().contains(line), "{}", user.text());
     }
     let mut lines = user.view().trace.iter().map(ToString::to_string);
     assert!(lines.any(|line| line.starts_with("R3 ⇥ R2 PreAccept")), "files keep their form");
-}
-
-/// The arrow of a lost message ends with a cross.
-#[test]
-fn lost_messages_are_in_the_diagram() {
-    let user = open(message_outcomes(), LARGE);
-    let crosses =
-        user.text().lines().filter(|line| line.contains('─') && line.contains("x ")).count();
-    assert!(crosses >= 2, "{}", user.text());
 }

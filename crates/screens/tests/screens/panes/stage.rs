@@ -146,7 +146,7 @@ fn a_partition_has_sides_and_no_crosses() {
     user.app.settings_mut().theme = Theme::Light;
     user.resize(80, 24);
     assert_screen!("stage_partition_ascii_light_80x24", user);
-    let user = User::with(ScriptedCluster::after(&script), LARGE);
+    let user = User::with(ScriptedCluster::after(&script), (200, 60));
     let header = user.text().lines().next().unwrap().to_owned();
     assert!(
         header.contains("R0 R1 | R2 R3 R4: majority at R2 R3 R4") && !header.contains("silent"),

@@ -89,7 +89,10 @@ fn the_filter_applies_while_the_user_types() {
 
 #[test]
 fn filter_break_and_hold_know_a_link() {
-    let viewer = Viewer::new(5, LARGE, &["put x 1", "filter from=R0 to=R2"]);
+    let mut viewer = Viewer::new(5, LARGE, &["put x 1", "filter from=R0 to=R2"]);
+    let steps = viewer.user.rows_of(PaneId::Trace).unwrap().concat();
+    assert_eq!((steps.matches('#').count(), steps.matches("R0 → R2").count()), (2, 2), "{steps}");
+    viewer.press("Esc b");
     let mut rows = viewer.user.rows_of(PaneId::Trace).unwrap();
     rows.retain(|row| !row.trim().is_empty());
     assert_eq!(rows.len(), 4, "{rows:?}");
@@ -114,7 +117,9 @@ fn the_grid_shows_only_instances_that_match_its_filter() {
         user.press("/");
         user.type_in("key:x");
         user.press("Enter");
-        let executed = |user: &User| user.text().matches("XXXXX").count();
+        let executed = |user: &User| {
+            user.rows_of(PaneId::Instances).unwrap().concat().matches("X put").count()
+        };
         assert_eq!(executed(&user), 2, "{}", user.text());
         assert!(user.text().contains("/ key:x"));
         let selected = |user: &User| user.app.context().selection.instance.map(|id| id.to_string());
@@ -126,5 +131,24 @@ fn the_grid_shows_only_instances_that_match_its_filter() {
         assert_eq!(selected(&user).as_deref(), Some("R4.0"));
         user.press("Esc");
         assert_eq!(executed(&user), 4, "{}", user.text());
+    }
+}
+
+#[test]
+fn a_breakpoint_and_a_click_select_the_same_step_among_steps_and_among_events() {
+    for keys in ["Tab", "Tab b"] {
+        let mut user = User::with(ScriptedCluster::after(&["break path=fast"]), LARGE);
+        user.focus(PaneId::Trace);
+        user.press(&format!("BackTab {keys}"));
+        user.meanwhile(&["put x 1", "settle"]);
+        let selected = |user: &User| {
+            user.panes().of::<TracePane>().list.selected_step(user.view()).unwrap().id
+        };
+        assert_eq!(selected(&user), 4, "{}", user.text());
+        let (column, row) = user.find("│ #2 ").unwrap();
+        user.click(column + 20, row);
+        assert_eq!(selected(&user), 2);
+        user.press("b");
+        assert_eq!(selected(&user), 2, "the other form keeps the step");
     }
 }

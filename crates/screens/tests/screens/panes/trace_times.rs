@@ -20,6 +20,8 @@ fn the_enlarged_trace_has_times_and_the_gaps_between_the_shown_lines() {
     let mut user = after_two_writes();
     assert!(!user.text().contains("1.030s"), "{}", user.text());
     go(&mut user, "trace");
+    assert_shows(&user, &["#17 1.030s R0→R4 Commit"]);
+    user.press("Esc b :");
     assert_shows(&user, &["1.030s +10ms #"]);
     assert_screen!("trace_times_80x24", user);
     go(&mut user, "filter event=reply");
@@ -27,10 +29,14 @@ fn the_enlarged_trace_has_times_and_the_gaps_between_the_shown_lines() {
 }
 
 #[test]
-fn enter_shows_the_whole_message() {
+fn enter_shows_all_events_of_a_step_or_the_whole_message() {
     let mut user = after_two_writes();
     go(&mut user, "trace; filter event=send kind=PreAcceptReply from=R1");
     user.press("Esc Enter");
+    let events = ["R1 ← R0 PreAccept R0.1", "R1 R0.1 pre-accepted", "R1 → R0 PreAcceptReply R0.1"];
+    assert_shows(&user, &["Step #10", "2 of 18 steps"]);
+    assert_shows(&user, &events);
+    user.press("Esc b Enter");
     assert_shows(&user, &["message R1-1, from R1 to R0: PreAcceptReply R0.1 seq=2 deps={R0.0}"]);
     assert_shows(&user, &["command put x 2", "sent #10 at 1.010000s"]);
     assert_shows(&user, &["received #12 at 1.020000s, after 10ms"]);

@@ -69,7 +69,10 @@ fn a_clause_leads_to_the_event_that_proves_it() {
     let selected = user.app.context().selection.instance;
     user.press("Enter");
     assert_eq!(user.shown(), Screen::SpaceTime);
-    assert_eq!(user.panes().of::<SpaceTimePane>().rows.entry(user.view()).unwrap().id, entry);
+    assert_eq!(
+        user.panes().of::<SpaceTimePane>().cursor.steps.selected_step(user.view()).unwrap().id,
+        entry
+    );
     user.press("Esc");
     assert_eq!((user.shown(), user.focused()), (Screen::Graph, PaneId::Why));
     assert_eq!(
@@ -127,7 +130,8 @@ fn answer(lines: &[&str], question: &str) -> String {
     let mut cluster = ScriptedCluster::after(lines);
     cluster.settles = false;
     let mut user = User::with(cluster, (300, 60));
-    user.press("i");
+    // On the overview, a pane may have the answer in place of a window.
+    user.press("5 i");
     user.type_in(question);
     user.press("Enter");
     // The window breaks its sentences.

@@ -20,7 +20,7 @@ fn lecture(size: (u16, u16)) -> User {
 }
 
 #[track_caller]
-fn written(user: &mut User, line: &str) -> ExportedFile {
+pub fn written(user: &mut User, line: &str) -> ExportedFile {
     go(user, line);
     let Some(UiEffect::Write(file)) = user.effects.pop() else { panic!("{}", user.text()) };
     file
@@ -57,7 +57,7 @@ fn the_next_chapter_follows_an_aside_in_a_branch() {
     go(&mut user, "goto two; crash R1; put z 1; bookmarks");
     assert_shows(&user, &["► two: after 9 steps of main"]);
     go(&mut user, "next-bookmark");
-    assert_shows(&user, &["bookmark 3 of 3: three", "┃three"]);
+    assert_shows(&user, &["bookmark 3 of 3: three", "three ┃"]);
 }
 
 #[test]
@@ -155,4 +155,16 @@ fn a_run_has_a_name_only_once_it_is_written() {
     user.app.call(|monitor| monitor.note_written(&file.target));
     assert_eq!(user.app.context().timeline.place(), Some("talk"));
     assert!(user.app.context().settings.kept_runs.contains("talk"));
+}
+
+#[test]
+fn the_player_names_the_chapter_of_each_step() {
+    for size in [SMALL, LARGE] {
+        let mut user = lecture(size);
+        for (line, chapter) in [("goto one", "one"), ("goto #12", "two"), ("goto #20", "three")] {
+            go(&mut user, line);
+            let player = user.rows_in(user.app.layout().timeline).concat();
+            assert!(player.contains(&format!(" {chapter} ")), "{player}");
+        }
+    }
 }

@@ -157,14 +157,14 @@ fn what_if_changes_a_step_in_a_new_branch() {
 #[test]
 fn clicks_on_the_timeline_seek() {
     let mut user = User::with(ScriptedCluster::after(&["put x 1", "settle"]), LARGE);
-    let (column, row) = user.find("●R0.0 fast").expect("a commit on the timeline");
+    let (start, row) = user.find("━━").expect("the slider");
+    let (end, _) = user.find("● #8").expect("its knob");
     assert_eq!(user.find("[p] back"), Some((1, row)));
-    user.click(column - 2, row);
+    user.click(start.midpoint(end), row);
     assert_eq!(shown_len(&user), 4);
-    // The slider takes the last quarter of the timeline.
-    user.click(97, row);
+    user.click(start, row);
     assert_eq!(shown_len(&user), 0);
-    user.click(110, row);
+    user.click(end, row);
     assert!(user.app.context().timeline.replay().is_none());
 }
 

@@ -286,13 +286,6 @@ fn a_key_file_of_a_release_may_use_the_comma() {
 }
 
 #[test]
-fn the_timeline_has_no_letter_for_a_fork() {
-    let text = Viewer::new(5, LARGE, &["put x 1", "goto #2", "crash R0", "now"]).user.text();
-    let row = text.lines().find(|row| is_player(row)).unwrap();
-    assert!(row.contains("put x ••• ●R0.0 fast"), "{row}");
-}
-
-#[test]
 fn keys_hold_release_pause_and_run() {
     let mut user = User::held(LARGE);
     user.press("r");

@@ -68,7 +68,7 @@ fn a_round_delivers_the_held_messages_and_settling_delivers_all() {
 
 #[test]
 fn changes_are_marked_until_the_next_step() {
-    let mut user = User::held(LARGE);
+    let mut user = User::held((200, 60));
     let marked = |user: &User, text: &str, offset: u16| {
         let (x, y) = user.find(text).expect(text);
         user.buffer()[(x + offset, y)].modifier.contains(Modifier::UNDERLINED)
@@ -126,7 +126,10 @@ fn a_breakpoint_pauses_the_cluster_and_shows_the_step() {
     user.press("2");
     assert_eq!(user.shown(), Screen::SpaceTime);
     let hit = user.view().breakpoint_hit.clone().expect("a breakpoint hit");
-    assert_eq!(user.panes().of::<SpaceTimePane>().rows.entry(user.view()).unwrap().id, hit.entry);
+    assert_eq!(
+        user.panes().of::<SpaceTimePane>().cursor.steps.selected_step(user.view()).unwrap().id,
+        hit.entry
+    );
     assert!(user.text().contains("Commit"));
 }
 
@@ -161,5 +164,5 @@ fn the_step_key_delivers_messages_between_distant_sites() {
     let mut user = User::with(ScriptedCluster::after(&script), LARGE);
     user.press("n n : Enter Enter");
     assert_eq!(user.view().log.len(), 5, "{}", user.text());
-    assert!(user.text().contains("put x 1 = ok"), "{}", user.text());
+    assert!(user.text().contains("fast path, answers ok"), "{}", user.text());
 }

@@ -210,14 +210,21 @@ fn an_attached_monitor_still_leads_to_wake() {
 }
 
 #[test]
-fn a_countdown_names_the_command_that_waits() {
+fn a_countdown_stands_under_the_command_that_waits_and_not_under_a_finished_one() {
     for (size, screen) in [(SMALL, "overview"), (SMALL, "stage"), (LARGE, "overview")] {
         let mut viewer =
             Viewer::new(5, size, &[screen, "partition R0 R1", "put x 1", "put y 2 @R3"]);
         viewer.watch_for("put y 2 = ok", 2);
-        viewer.watch_for("put x 1: R0 lacks replies", 2);
-        let text = viewer.user.text();
-        assert!(text.contains("put y 2 = ok") && !text.contains("► R0 lacks"), "{text}");
+        let subject =
+            |viewer: &Viewer| viewer.user.app.context().selection.instance.unwrap().to_string();
+        for _ in 0..25 {
+            let text = viewer.user.text();
+            let has_countdown = text.contains("lacks replies") || text.contains("tries a recovery");
+            assert!(!has_countdown || subject(&viewer) == "R0.0", "{text}");
+            viewer.glance();
+        }
+        assert_eq!(subject(&viewer), "R0.0");
+        viewer.watch_for("► R", 0);
     }
     let mut viewer = Viewer::new(5, SMALL, &["partition R0 R1", "put x 1"]);
     viewer.watch_for("put x 1    ► R0 lacks replies", 2);
