@@ -416,7 +416,7 @@ class Browser(Page):
         self.assertEqual(page.value("getSelection().toString()"), "Each instance")
         page.click("put x 1")
         page.see("5 steps 0 in flight")
-        timeline = page.place("[#4]")
+        timeline = page.place("● #4")
         page.drag({**timeline, "x": 700}, {**timeline, "x": 30})
         page.see("LOOKING BACK")
         page.click("Metrics")

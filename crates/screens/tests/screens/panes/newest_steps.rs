@@ -97,6 +97,10 @@ impl Session {
         if self.viewer.user.focused() == PaneId::Detail {
             self.viewer.press("Esc Esc :");
         }
+        // In the trace, it has opened the step.
+        if self.viewer.user.app.window().is_some() {
+            self.viewer.press("Esc");
+        }
         self.may_hold = true;
     }
 

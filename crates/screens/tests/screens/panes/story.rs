@@ -251,7 +251,7 @@ fn long_answers_and_errors_stand_beside_the_story() {
         let error = format!("{}an error of several rows", "x ".repeat(60));
         viewer.user.app.call(|monitor| monitor.notify(error, Severity::Bad));
         let text = viewer.user.text();
-        assert!(text.contains("several rows") && text.contains(": fast path."), "{text}");
+        assert!(text.contains("several rows") && text.contains("committed it: fast"), "{text}");
     }
 }
 
