@@ -89,6 +89,8 @@ fn open_conflict(order: &InstanceOrder, position: usize) -> Option<usize> {
     let is_rival = |at: &usize| {
         let other = order.instance(*at);
         let is_open = is_undecided(other) || is_undecided(own) && !own.covers(order.view, other);
+        // All that an epoch has executed comes before the next one.
+        let is_open = is_open && own.is_previous == other.is_previous;
         is_open && own.weight() + other.weight() <= COMMANDS_MAX && conflicts(other)
     };
     let sides = (1..=NEIGHBOURS_MAX)
