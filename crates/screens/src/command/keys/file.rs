@@ -87,7 +87,10 @@ const LATER_NAMES: [&str; 4] = ["open", "next-part", "sort", "fold"];
 /// A later key of an action that the first release had.
 const LATER_KEY: (&str, KeyPress) = ("step-back", char(','));
 
-/// Parses a line. Returns `None` for an empty line or a comment.
+/// A binding in the files of earlier releases that has nothing left to do. Its key gets its usual meaning.
+const WITHDRAWN: (&str, &str) = ("space-time", "fold");
+
+/// Parses a line. Returns `None` if it binds nothing.
 fn parse_line(
     text: &str,
     number: usize,
@@ -104,6 +107,9 @@ fn parse_line(
         let example = "normal n,x step";
         return Err(format!("a line needs a context, keys and a command, such as: {example}"));
     };
+    if (context.name(), command) == WITHDRAWN {
+        return Ok(None);
+    }
     let (name, action) = names::parse(Named::KeyCommand.present(command))
         .ok_or_else(|| format!("unknown command '{command}'; --print-keys lists all"))?;
     let keys = match keys {
