@@ -119,8 +119,10 @@ impl Monitor {
 /// Whether a line can only ask for a term. The glossary also has examples, such as `x=1` and `put x`, whose
 /// explanation would look like a result.
 fn is_term(line: &str) -> bool {
-    let is_of_protocol =
-        |term: Term| term.panes().next().is_none() && term.term.eq_ignore_ascii_case(line);
+    let is_of_protocol = glossary::terms().any(|term: Term| {
+        let mut names = term.term.split(", ");
+        term.panes().next().is_none() && names.any(|name| name.eq_ignore_ascii_case(line))
+    });
     let begins_command = line.split(' ').next().and_then(Row::named).is_some();
     // The screen shows its letters as capitals. A small one abbreviates a command.
     let is_abbreviation = line.len() <= 2
@@ -129,6 +131,5 @@ fn is_term(line: &str) -> bool {
     glossary::has(line)
         && !is_abbreviation
         && Row::named(line).is_none()
-        && !line.contains(char::is_numeric)
-        && (!begins_command || glossary::terms().any(is_of_protocol))
+        && (is_of_protocol || !begins_command && !line.contains(char::is_numeric))
 }
