@@ -277,7 +277,7 @@ fn long_a_replica_that_panics_is_shown_and_can_restart() {
     terminal.wait("R2 DOWN");
     terminal.wait("put boom 1 = ok");
     // R0 has asked other replicas meanwhile, so the line of the failure has left the pane.
-    terminal.keys("/fails\r");
+    terminal.keys("/fails\rb");
     terminal.wait("R2 fails: injected panic at key boom");
     // The screen is intact, and the other replicas continue.
     terminal.command("put y 2 @R3");

@@ -74,7 +74,7 @@ fn long_a_monitor_controls_the_replicas_of_other_processes() {
     replicas[3] = start(3);
     monitor.wait_gone("R3 UNREACHABLE");
     // Later steps may have pushed its report out of the trace and the timeline. The first three puts take 30.
-    monitor.keys("/reports since:#30\r");
+    monitor.keys("/reports since:#30\rb");
     monitor.wait("R3 reports its state");
     monitor.command("put y 5 @R3");
     monitor.wait("put y 5 = ok");

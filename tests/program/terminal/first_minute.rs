@@ -118,7 +118,7 @@ fn a_command_that_is_typed_into_the_panes_reaches_the_prompt() {
 fn long_the_demo_runs_until_a_key_takes_over() {
     let mut terminal = start(120, 40, "--demo");
     terminal.wait("Any other key takes over");
-    wait_in(&mut terminal, "Cluster", "●P");
+    wait_in(&mut terminal, "Cluster", "PreAccept put");
     terminal.wait("write z at once");
     terminal.keys("put mine 1\r");
     terminal.wait("put mine 1 = ok");

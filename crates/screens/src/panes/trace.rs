@@ -150,12 +150,16 @@ impl Pane for TracePane {
         if self.list.unit() == Unit::Line {
             return events::render(frame, place, &self.list, cx);
         }
-        let table = Table::new(cx, usize::from(rows.width));
-        draw_lines(frame, take_top(&mut rows, self.headings(place)), vec![table.heading(cx)]);
+        let heading = take_top(&mut rows, self.headings(place));
         let position = self.list.place(cx.view());
-        let lines = (position.offset..).take(usize::from(rows.height)).filter_map(|index| {
+        let indices = (position.offset..).take(usize::from(rows.height));
+        let steps: Vec<_> = indices.map_while(|index| self.list.step(cx.view(), index)).collect();
+        let mut table = Table::new(cx, usize::from(rows.width));
+        table.fit_commands(cx, &steps);
+        draw_lines(frame, heading, vec![table.heading(cx)]);
+        let lines = (position.offset..).zip(steps).map(|(index, entry)| {
             let is_selected = index == position.selected && (place.focused || !self.list.follow);
-            Some(table.row(cx, self.list.step(cx.view(), index)?, is_selected))
+            table.row(cx, entry, is_selected)
         });
         draw_lines(frame, rows, lines.collect());
     }

@@ -10,6 +10,7 @@ use crate::cells::text::{cell, whole};
 use crate::model::context::Context;
 use crate::widgets::draw::step::{Arrival, Sender};
 use crate::widgets::draw::{effects, row_of};
+use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 
 /// The widths of the columns, each with the blank after it. A column without room has 0.
@@ -56,6 +57,22 @@ impl Table {
         let used = 1 + number + time + ROUTE + route + message + instance + attributes;
         let effect = columns.saturating_sub(used);
         Self { number, time, is_route_wide: route > 0, message, instance, attributes, effect }
+    }
+
+    /// Gives long commands the columns that the attributes of these steps leave blank.
+    pub(super) fn fit_commands(&mut self, cx: &Context, steps: &[&Arc<Entry>]) {
+        let arrivals = || steps.iter().map(|entry| Arrival::of_step(cx, entry));
+        let proposals = steps.iter().filter(|it| matches!(it.step.input, StepInput::Propose(_)));
+        let names = proposals.map(|entry| text::width(&Arrival::of_step(cx, entry).name) + 1);
+        let lacking = names.max().unwrap_or(0).saturating_sub(self.message);
+        if lacking == 0 {
+            return;
+        }
+        let attributes = arrivals().filter_map(|arrival| arrival.attributes);
+        let widths = attributes.map(|own| own.line(cx.theme(), self.attributes).width() + 1);
+        let moved = lacking.min(self.attributes.saturating_sub(widths.fold(ATTRIBUTES, Ord::max)));
+        self.message += moved;
+        self.attributes -= moved;
     }
 
     pub(super) fn heading(&self, cx: &Context) -> Line<'static> {

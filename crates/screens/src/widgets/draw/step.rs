@@ -62,6 +62,7 @@ impl Arrival {
                 (Sender::Nobody, "unseen cause".to_owned(), theme.dim())
             }
             StepInput::Wake => (Sender::Nobody, timer(entry), theme.notable()),
+            StepInput::Show(_) => (Sender::Nobody, "its state".to_owned(), theme.notable()),
             StepInput::Crash | StepInput::Panic(_) => {
                 (Sender::Nobody, input.name().to_owned(), theme.bad())
             }

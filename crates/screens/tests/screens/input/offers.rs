@@ -156,7 +156,8 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "cut" | "cut it" => conditions.cuts.contains(&link),
         "uncut" | "uncut it" => !conditions.cuts.contains(&link),
         "heal" | "heal the link" if offer.command().is_some() => !is_faulty(conditions, link),
-        "dim" => text.contains("  cone"),
+        "dim" => text.contains("concurrent steps are dim"),
+        "steps/events" => text.contains(" events ┐") != before.text().contains(" events ┐"),
         "hide lane" => text.contains("without R"),
         "heal all" => conditions.cuts.is_empty(),
         "both" => conditions.cuts.contains(&link) == conditions.cuts.contains(&link.reversed()),
@@ -206,8 +207,8 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         }
         // A movement may be at its end already. Its key and its click must still agree.
         "next" | "back" | "clause" | "next clause" | "question" | "next question" | "previous"
-        | "open" | "evidence" | "go there" | "expand" | "zoom" | "show" | "fold" | "lane"
-        | "hide" | "select" => true,
+        | "open" | "evidence" | "go there" | "expand" | "zoom" | "show" | "lane" | "hide"
+        | "select" => true,
         _ => {
             matches!(&offer.action, OfferAction::Type(lines) if *lines == [offer.label.trim_start_matches("→ ").trim_start_matches("Type ")])
         }
