@@ -33,7 +33,8 @@ fn a_user_steps_replicas_in_python() {
         monitor.command("pause");
         monitor.wait("PAUSED");
         monitor.command("put x 1");
-        monitor.wait("propose R0.0 put x 1 [inferred]");
+        monitor.wait("proposes, asks R1");
+        monitor.wait("1 step, effects inferred");
         monitor.command("dup kind=PreAccept to=R1");
         monitor.wait("duplicated as");
         monitor.keys("n");
@@ -73,10 +74,11 @@ fn a_user_steps_replicas_in_python() {
 fn a_load_runs_on_replicas_in_python() {
     with_python(3, "attach", "replica.py", |monitor| {
         monitor.command("load 10/s");
-        // A certain reply may pass between two frames.
-        monitor.wait_until("the fifth reply, or a later one", |screen| {
+        // A certain answer may pass between two frames.
+        monitor.wait_until("an answer after the fifth commit", |screen| {
             let text = screen.contents();
-            (5..100).any(|number| text.contains(&format!("reply load#{number}")))
+            text.contains("answers ok")
+                && (5..600).any(|count| text.contains(&format!("fast {count} slow")))
         });
         monitor.command("load off");
         monitor.command("get nothing");
@@ -97,7 +99,7 @@ fn grade_opens_the_monitor_at_the_step_that_fails() {
         monitor.wait("PAUSED");
         monitor.wait("1 step  1 in flight");
         monitor.command("step all");
-        monitor.wait("R3 ← R0 Commit R0.0");
+        monitor.wait("R0 → R3 Commit");
         monitor.wait("R3  C committed");
         monitor.quit_elsewhere();
         monitor.wait("1-fast-path.lesson failed");
