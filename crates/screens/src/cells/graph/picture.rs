@@ -65,7 +65,7 @@ pub(crate) enum Shape {
     #[default]
     Lanes,
     Ring,
-    /// See [`fan`].
+    /// See [`GraphWindow::fan`].
     Fan,
 }
 
