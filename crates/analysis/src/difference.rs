@@ -50,6 +50,11 @@ impl Difference {
         sending.and_then(|entry| Self::of_step(entry)).or_else(by_name)
     }
 
+    /// Whether a message is a PreAcceptReply that is known to differ from the proposal.
+    pub fn is_in_reply(view: &View, envelope: &Envelope, sent_in: Option<EntryId>) -> bool {
+        Self::of_reply(view, envelope, sent_in).is_some_and(|difference| !difference.is_empty())
+    }
+
     /// Says what a replica does to the proposal, such as `adds R1.0`.
     pub fn in_words(&self) -> String {
         let added: Vec<String> = self.added.iter().map(|id| id.to_string()).collect();

@@ -2,7 +2,7 @@
 
 use crate::difference::Difference;
 use crate::text;
-use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, EntryId, instance_of, proposed_instance};
 use epaxos_observe::events::results::brief;
 use epaxos_observe::view::View;
@@ -107,15 +107,14 @@ impl Mark {
             _ => None,
         };
         let arrow = input.message().zip(fate).map(|(envelope, fate)| {
-            let difference = Difference::of_reply(view, envelope, entry.cause);
-            let differs = difference.is_some_and(|difference| !difference.is_empty());
+            let differs = Difference::is_in_reply(view, envelope, entry.cause);
             Arrow { from: envelope.id.sender, sent, fate, differs }
         });
         let phase = instance.and_then(|id| phase_after(entry, id));
         Self {
             arrow,
             phase,
-            executed: executions(entry).map(|(id, _)| id).collect(),
+            executed: entry.executions().map(|(id, _)| id).collect(),
             addition: Difference::of_step(entry).filter(|difference| !difference.is_empty()),
             path: decided_path(entry),
             remark: remark(entry).or_else(|| request_kind(entry).filter(|_| phase.is_none())),
@@ -134,8 +133,7 @@ impl Mark {
         sent: usize,
     ) -> Self {
         let envelope = &flight.envelope;
-        let difference = Difference::of_reply(view, envelope, sent_in);
-        let differs = difference.is_some_and(|difference| !difference.is_empty());
+        let differs = Difference::is_in_reply(view, envelope, sent_in);
         let instance = envelope.message.instance().real().filter(|_| is_about_a_command(envelope));
         Self {
             arrow: Some(Arrow { from: envelope.id.sender, sent, fate: Fate::InFlight, differs }),
@@ -163,13 +161,6 @@ fn phase_after(entry: &Entry, id: InstanceId) -> Option<Phase> {
         _ => None,
     };
     entry.events().filter_map(phase).last()
-}
-
-fn executions(entry: &Entry) -> impl Iterator<Item = (InstanceId, &Payload)> {
-    entry.events().filter_map(|event| match event {
-        Event::Executed { instance, payload, .. } => Some((*instance, payload)),
-        _ => None,
-    })
 }
 
 /// Returns the path of a decision that the replica takes itself.
@@ -238,13 +229,10 @@ fn request(entry: &Entry) -> Option<String> {
 }
 
 fn answer(entry: &Entry) -> Option<(String, Option<InstanceId>)> {
-    let mut replies = entry.step.effects.iter().filter_map(|effect| match effect {
-        Effect::Reply(reply) => Some(reply),
-        Effect::Send(_) | Effect::Event(_) => None,
-    });
+    let mut replies = entry.replies();
     let first = replies.next()?;
     // The message of one command may let another one execute.
-    let own = executions(entry).filter(|(_, payload)| payload.commands().contains(&first.command));
+    let own = entry.executions().filter(|(_, payload)| payload.commands().contains(&first.command));
     // Two clients may send the same command. A replica answers the one that it leads.
     let executed = own.map(|(id, _)| id).min_by_key(|id| id.replica != entry.lane());
     let words = match replies.count() {

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use crate::causality::{Moment, VectorClock};
 use crate::events::cluster_event::{Effect, Step, StepInput};
-use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
-use epaxos_protocol::terms::command::Command;
+use epaxos_protocol::event::{ChangeEvent, Event, Reply, StatusChange};
+use epaxos_protocol::terms::command::{Command, Payload};
 use epaxos_protocol::terms::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::instance::Phase;
 use epaxos_protocol::terms::message::{Envelope, Message};
@@ -236,6 +236,22 @@ impl Entry {
         self.step.effects.iter().filter_map(|effect| match effect {
             Effect::Send(envelope) => Some(envelope),
             Effect::Reply(_) | Effect::Event(_) => None,
+        })
+    }
+
+    /// Returns the answers that the step has given to clients.
+    pub fn replies(&self) -> impl Iterator<Item = &Reply> {
+        self.step.effects.iter().filter_map(|effect| match effect {
+            Effect::Reply(reply) => Some(reply),
+            Effect::Send(_) | Effect::Event(_) => None,
+        })
+    }
+
+    /// Returns the instances that the step has executed, in their order.
+    pub fn executions(&self) -> impl Iterator<Item = (InstanceId, &Payload)> {
+        self.events().filter_map(|event| match event {
+            Event::Executed { instance, payload, .. } => Some((*instance, payload)),
+            _ => None,
         })
     }
 

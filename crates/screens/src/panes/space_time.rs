@@ -276,7 +276,7 @@ impl SpaceTimePane {
         DiagramPart {
             filter: self.cursor.steps.filter.query().clone(),
             hidden: self.cursor.steps.hidden().iter().collect(),
-            selected: self.cursor.held_step(cx.view()),
+            selected: self.cursor.steps.held_step(cx.view()),
             ..DiagramPart::default()
         }
     }
@@ -284,7 +284,7 @@ impl SpaceTimePane {
     /// Lets the trace and the logs follow the cursor.
     fn lead_other_views(&self, cx: &mut PaneContext) {
         self.select_instance(cx);
-        match self.cursor.held_step(cx.view()) {
+        match self.cursor.steps.held_step(cx.view()) {
             Some(step) => cx.navigate(Navigation::Event(step)),
             None => cx.navigate(Navigation::Continue),
         }

@@ -80,7 +80,7 @@ impl RunList {
 
     /// Changes between steps and lines. The selection stays at its step.
     pub(crate) fn change_unit(&mut self, view: &View) {
-        let held = self.selected_step(view).map(|entry| entry.id).filter(|_| !self.follow);
+        let held = self.held_step(view);
         self.unit = if self.unit == Unit::Step { Unit::Line } else { Unit::Step };
         self.reset();
         self.scan(view, self.switches);
@@ -155,6 +155,11 @@ impl RunList {
     /// Returns the step of the selected row.
     pub fn selected_step<'a>(&self, view: &'a View) -> Option<&'a Arc<Entry>> {
         self.step(view, self.place(view).selected)
+    }
+
+    /// Returns the selected step, if the user holds the list there.
+    pub(crate) fn held_step(&self, view: &View) -> Option<EntryId> {
+        if self.follow { None } else { self.selected_step(view).map(|entry| entry.id) }
     }
 
     /// Returns the position among the displayed rows.

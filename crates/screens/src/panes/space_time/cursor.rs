@@ -3,7 +3,6 @@
 use crate::model::following::Following;
 use crate::widgets::run_list::RunList;
 use epaxos_analysis::diagram::Item;
-use epaxos_observe::events::log::EntryId;
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::view::View;
 use epaxos_observe::view::in_flight::Flight;
@@ -23,11 +22,6 @@ impl Cursor {
     pub fn item(&self, view: &View) -> Option<Item> {
         let step = || self.steps.selected_step(view).map(|entry| Item::Step(entry.id));
         self.flight.map(|(id, _)| Item::Flight(id)).or_else(step)
-    }
-
-    /// Returns the selected step, if the user holds the diagram there.
-    pub(crate) fn held_step(&self, view: &View) -> Option<EntryId> {
-        self.steps.selected_step(view).map(|entry| entry.id).filter(|_| !self.steps.follow)
     }
 
     /// Returns the selected step or message, unless it is simply the newest step.

@@ -35,7 +35,7 @@ impl Window {
             *self = Self { switches: cx.timeline.switches(), pitch: self.pitch, ..Self::default() };
         }
         self.lifelines.follow(view);
-        let Some(step) = cursor.held_step(view) else {
+        let Some(step) = cursor.steps.held_step(view) else {
             self.end = None;
             self.checked = None;
             return;

@@ -8,7 +8,7 @@ use crate::cells::theme::Theme;
 use crate::model::context::Context;
 use crate::widgets::draw::members;
 use epaxos_analysis::difference::Difference;
-use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, instance_of};
 use epaxos_observe::events::results::brief;
 use epaxos_observe::events::trace::reach;
@@ -66,8 +66,7 @@ impl Effects {
         let theme = self.theme;
         match &entry.step.input {
             StepInput::Deliver(envelope) => {
-                let difference = Difference::of_reply(cx.view(), envelope, entry.cause);
-                if difference.is_some_and(|difference| !difference.is_empty()) {
+                if Difference::is_in_reply(cx.view(), envelope, entry.cause) {
                     self.add("differs", theme.differing());
                 }
             }
@@ -178,15 +177,8 @@ impl Effects {
 
     /// Adds the executions, and the answers to clients.
     fn add_results(&mut self, entry: &Entry) {
-        let executed = entry.events().filter_map(|event| match event {
-            Event::Executed { instance, .. } => Some(*instance),
-            _ => None,
-        });
-        let executed: Vec<InstanceId> = executed.collect();
-        let mut replies = entry.step.effects.iter().filter_map(|effect| match effect {
-            Effect::Reply(reply) => Some(reply),
-            Effect::Send(_) | Effect::Event(_) => None,
-        });
+        let executed: Vec<InstanceId> = entry.executions().map(|(id, _)| id).collect();
+        let mut replies = entry.replies();
         let first_reply = replies.next();
         let words = match executed[..] {
             [] => None,

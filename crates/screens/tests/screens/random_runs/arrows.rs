@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::{Entry, instance_of};
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::terms::id::InstanceId;
 use epaxos_screens::cells::area::inner;
 use epaxos_screens::command::ids::PaneId;
 use fastrand::Rng;
@@ -69,10 +68,6 @@ fn distance(cell: Position, [from, to]: [Position; 2]) -> f64 {
         ((cell.0 - from.0) * way.0 + (cell.1 - from.1) * way.1) / way.0.hypot(way.1).powi(2);
     let along = along.clamp(0.0, 1.0);
     (from.0 + along * way.0 - cell.0).hypot(from.1 + along * way.1 - cell.1)
-}
-
-fn executed(event: &Event) -> Option<InstanceId> {
-    event.instance().filter(|_| matches!(event, Event::Executed { .. }))
 }
 
 /// Returns how the label of a step must begin.
@@ -144,7 +139,7 @@ fn scaled_a_conflict_is_whole_after_earlier_writes_and_each_command_has_its_colo
         let mut colours = BTreeMap::new();
         for (id, at) in places {
             let entry = user.view().log.get(id).unwrap();
-            let mut shown: Vec<_> = entry.events().filter_map(executed).collect();
+            let mut shown: Vec<_> = entry.executions().map(|(id, _)| id).collect();
             if shown.is_empty() {
                 shown.extend(instance_of(entry));
             }
@@ -155,9 +150,9 @@ fn scaled_a_conflict_is_whole_after_earlier_writes_and_each_command_has_its_colo
             let own = colours.iter().find(|(instance, _)| instance.replica == entry.lane());
             let is_answer =
                 |y: &u16| buffer.cell((at.x + 2, *y)).is_some_and(|cell| cell.symbol() == "o");
-            let answers =
-                entry.step.effects.iter().any(|effect| matches!(effect, Effect::Reply(_)));
-            if let Some(y) = [at.y - 1, at.y + 1].into_iter().find(is_answer).filter(|_| answers) {
+            if entry.replies().next().is_some()
+                && let Some(y) = [at.y - 1, at.y + 1].into_iter().find(is_answer)
+            {
                 assert_eq!(buffer[(at.x, y)].fg, *own.unwrap().1, "#{id} of seed {seed}\n{text}");
             }
         }
