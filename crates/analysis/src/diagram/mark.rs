@@ -98,8 +98,8 @@ impl Mark {
 
     pub(super) fn of_step(view: &View, entry: &Entry, column: usize, sent: usize) -> Self {
         let input = &entry.step.input;
-        let instance =
-            instance_of(entry).filter(|_| input.message().is_none_or(is_about_a_command));
+        let has_command = input.message().is_none_or(is_about_a_command);
+        let instance = if has_command { instance_of(entry) } else { None };
         let fate = match input {
             StepInput::Deliver(_) => Some(Fate::Delivered),
             StepInput::Drop(_) | StepInput::Lose(_) => Some(Fate::Lost),
@@ -117,7 +117,8 @@ impl Mark {
             executed: entry.executions().map(|(id, _)| id).collect(),
             addition: Difference::of_step(entry).filter(|difference| !difference.is_empty()),
             path: decided_path(entry),
-            remark: remark(entry).or_else(|| request_kind(entry).filter(|_| phase.is_none())),
+            remark: remark(entry)
+                .or_else(|| if phase.is_none() { request_kind(entry) } else { None }),
             is_crash: matches!(input, StepInput::Crash | StepInput::Panic(_)),
             request: request(entry),
             answer: answer(entry),
@@ -134,7 +135,8 @@ impl Mark {
     ) -> Self {
         let envelope = &flight.envelope;
         let differs = Difference::is_in_reply(view, envelope, sent_in);
-        let instance = envelope.message.instance().real().filter(|_| is_about_a_command(envelope));
+        let instance =
+            if is_about_a_command(envelope) { envelope.message.instance().real() } else { None };
         Self {
             arrow: Some(Arrow { from: envelope.id.sender, sent, fate: Fate::InFlight, differs }),
             ..Self::bare(Item::Flight(envelope.id), envelope.to, column, instance)

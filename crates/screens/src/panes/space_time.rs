@@ -257,7 +257,7 @@ impl Pane for SpaceTimePane {
         framed_view(frame, place, cx, [&title, &remark], Hold::when(!self.cursor.steps.follow));
         let cursor = self.cursor.item(cx.view());
         let step = self.cursor.steps.selected_step(cx.view());
-        let cone = step.map(|entry| entry.moment).filter(|_| self.has_cone);
+        let cone = if self.has_cone { step.map(|entry| entry.moment) } else { None };
         let names = Rect { width: geometry.area.x - picture.x, ..picture };
         Painter { cx, geometry: &geometry, cursor, cone }.paint(frame, names);
         frame.render_widget(caption(cursor, below.width.into(), cx), below);

@@ -81,7 +81,7 @@ impl Pane for TracePane {
                 self.list.move_by(cx.view(), to.by(place.height(self.headings(place))));
             }
             PaneKey::Open => return self.open(cx),
-            // An older key file binds this command on another screen.
+            // A key file may bind this command on another screen.
             PaneKey::Fold if !place.area.is_empty() => self.list.change_unit(cx.view()),
             _ => return Handled::Ignored,
         }

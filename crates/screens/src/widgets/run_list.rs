@@ -137,7 +137,10 @@ impl RunList {
 
     /// Returns a displayed line. `None` in a list of steps.
     pub(crate) fn line<'a>(&self, view: &'a View, index: usize) -> Option<&'a TraceLine> {
-        line(view, self.number(view, index).filter(|_| self.unit == Unit::Line)?)
+        match self.unit {
+            Unit::Line => line(view, self.number(view, index)?),
+            Unit::Step => None,
+        }
     }
 
     /// Returns the step of a displayed row.

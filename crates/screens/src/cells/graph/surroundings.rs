@@ -82,8 +82,9 @@ impl Surroundings {
 /// Returns the nearest instance that is in an open conflict with the one at a position. The two need not have an edge
 /// yet, but they are what a person steps through.
 fn open_conflict(order: &InstanceOrder, position: usize) -> Option<usize> {
-    let is_undecided =
-        |it: KnownInstance| it.known.is_some_and(|(_, known)| !known.phase.is_committed());
+    let is_undecided = |instance: KnownInstance| {
+        instance.known.is_some_and(|(_, known)| !known.phase.is_committed())
+    };
     let own = order.instance(position);
     let conflicts = own.conflict_test();
     let is_rival = |at: &usize| {

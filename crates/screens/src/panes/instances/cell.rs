@@ -8,6 +8,7 @@ use crate::widgets::draw::attributes::Compared;
 use crate::widgets::draw::command_name;
 use epaxos_analysis::explain::proposal;
 use epaxos_observe::view::InstanceView;
+use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_protocol::terms::instance::Phase;
 
@@ -38,7 +39,7 @@ pub(super) fn lines(
     let command = text::cut(&command_name::of(id, &known.payload, cx), room - reserved);
     head.push_span(Span::raw(format!(" {command}")));
     let mut lines = Vec::new();
-    if Compared::of_record(view, at, known, None).is_none() {
+    if known.payload == Payload::Noop {
         lines.push(head);
     } else if rows > 1 {
         let label = if columns >= LABELLED_FROM { "  seq " } else { "  " };
@@ -90,10 +91,14 @@ fn dissenters<'a>(
     id: InstanceId,
     shown: &InstanceView,
 ) -> Vec<(String, (ReplicaId, &'a InstanceView))> {
+    // An observer knows only its own record.
+    if cx.selection.observer.is_some() {
+        return Vec::new();
+    }
     let mut groups: Vec<(String, (ReplicaId, &InstanceView))> = Vec::new();
     let all = cx.view().ids().zip(cx.view().instance(id));
     let known = all.filter_map(|(at, own)| Some((at, own?)));
-    for (at, own) in known.filter(|_| cx.selection.observer.is_none()) {
+    for (at, own) in known {
         match groups.iter_mut().find(|(_, (_, first))| first.attributes == own.attributes) {
             _ if own.attributes == shown.attributes => {}
             Some((names, _)) => *names = format!("{names} {at}"),

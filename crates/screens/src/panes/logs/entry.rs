@@ -83,7 +83,8 @@ impl<'a> Form<'a> {
     ) -> impl Iterator<Item = Line<'static>> + use<> {
         let epoch = cx.view().replica(at).membership.number();
         // Another epoch uses the name for another instance.
-        let proposal = self.proposals.get(&id).filter(|_| epoch == cx.view().epoch_number());
+        let proposal =
+            if epoch == cx.view().epoch_number() { self.proposals.get(&id) } else { None };
         let attributes = |mut line: Line<'static>| {
             if let Some(compared) = Compared::of_record(cx.view(), at, known, proposal) {
                 line.extend(compared.line(cx.theme(), self.columns.saturating_sub(line.width())));

@@ -145,7 +145,7 @@ fn is_tall(cx: &Context, replica: &ReplicaView, id: InstanceId, place: Attribute
         return false;
     };
     // Under a load, the selection changes without the user.
-    let selected = || cx.selection.instance.filter(|_| !cx.shows_newest());
+    let selected = || if cx.shows_newest() { None } else { cx.selection.instance };
     let shares_cycle = |selected| {
         let own = replica.instance(selected).and_then(|own| own.component.as_ref());
         own.zip(known.component.as_ref()).is_some_and(|(one, other)| one.first() == other.first())

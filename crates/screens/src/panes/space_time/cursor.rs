@@ -26,7 +26,7 @@ impl Cursor {
 
     /// Returns the selected step or message, unless it is simply the newest step.
     pub(crate) fn chosen(&self, view: &View) -> Option<Item> {
-        self.item(view).filter(|_| self.flight.is_some() || !self.steps.follow)
+        if self.flight.is_none() && self.steps.follow { None } else { self.item(view) }
     }
 
     /// Returns the displayed messages in flight, the oldest first.

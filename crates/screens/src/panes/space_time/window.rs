@@ -89,10 +89,14 @@ impl Window {
         };
         let diagram = Diagram::new(view, &content);
         let colours = Colours::new(view, &diagram.marks, cx.selection.instance);
-        // A held picture must not change while the cursor passes from one command to another.
         let newest = diagram.marks.iter().rev().find_map(|mark| mark.instance);
-        let whole = cx.selection.instance.filter(|_| self.end.is_none()).or(newest);
-        Geometry::new(diagram, colours, cells, pitch, whole.filter(|_| may_shrink))
+        let whole = match self.end {
+            _ if !may_shrink => None,
+            // A held picture must not change while the cursor passes from one command to another.
+            Some(_) => newest,
+            None => cx.selection.instance.or(newest),
+        };
+        Geometry::new(diagram, colours, cells, pitch, whole)
     }
 }
 

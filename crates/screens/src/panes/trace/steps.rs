@@ -62,7 +62,8 @@ impl Table {
     /// Gives long commands the columns that the attributes of these steps leave blank.
     pub(super) fn fit_commands(&mut self, cx: &Context, steps: &[&Arc<Entry>]) {
         let arrivals = || steps.iter().map(|entry| Arrival::of_step(cx, entry));
-        let proposals = steps.iter().filter(|it| matches!(it.step.input, StepInput::Propose(_)));
+        let proposals =
+            steps.iter().filter(|entry| matches!(entry.step.input, StepInput::Propose(_)));
         let names = proposals.map(|entry| text::width(&Arrival::of_step(cx, entry).name) + 1);
         let lacking = names.max().unwrap_or(0).saturating_sub(self.message);
         if lacking == 0 {
@@ -104,7 +105,7 @@ impl Table {
             cell(&instance, self.instance, if is_related { theme.strong() } else { theme.text() }),
         ];
         let room = self.attributes.saturating_sub(1);
-        let attributes = arrival.attributes.filter(|_| room > 0);
+        let attributes = if room > 0 { arrival.attributes } else { None };
         let attributes = attributes.map(|own| own.line(theme, room)).unwrap_or_default();
         spans.extend(padded(attributes, self.attributes));
         spans.extend(padded(effects::line(cx, entry, self.effect), self.effect));

@@ -75,7 +75,8 @@ impl Compared {
         let changes = (1..=added.len()).rev();
         let changes = changes.map(|count| list(&seq, &added[..count], count < added.len(), None));
         let alone = added.first().map(|first| Line::from(first.clone()));
-        let beginnings = (0..all.len()).rev().filter(|_| added.is_empty());
+        // A beginning of the list could hide what was added.
+        let beginnings = (0..if added.is_empty() { all.len() } else { 0 }).rev();
         let beginnings = beginnings.map(|count| list(&seq, &all[..count], true, Some(theme.dim())));
         let mut forms = changes.chain(alone).chain(beginnings).chain([list(&seq, &[], true, None)]);
         forms.find(|form| form.width() <= columns).unwrap_or_default()

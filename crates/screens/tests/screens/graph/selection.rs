@@ -127,7 +127,8 @@ fn the_logs_mark_what_interferes_with_the_selection_in_one_order() {
     select(&mut user, hot[1]);
     let lines = pane(&user, PaneId::Logs);
     let column = |at: usize, marks: &'static str| -> Vec<InstanceId> {
-        let cells = lines.iter().map(|it| it.chars().skip(at * 32).take(16).collect::<String>());
+        let cells =
+            lines.iter().map(|line| line.chars().skip(at * 32).take(16).collect::<String>());
         cells.filter(|it| it.starts_with(|c| marks.contains(c))).flat_map(|it| names(&it)).collect()
     };
     assert!((0..5).all(|at| column(at, "•►") == hot), "{}", user.text());

@@ -302,12 +302,13 @@ fn one_write_and_the_attributes_of_a_conflict_are_whole() {
     let mut user = User::with(ScriptedCluster::after(&[&earlier[..], &["settle"]].concat()), LARGE);
     user.meanwhile(&["pause", "put x 1", "put x 2 @R4", "deliver from=R4 to=R1", "step 3"]);
     let logs = lines(&user, PaneId::Logs).concat();
-    let counts = ["seq 1 {}", "seq 2 {+R0.1}", "seq 2 {+R4.1}"].map(|it| logs.matches(it).count());
+    let counts =
+        ["seq 1 {}", "seq 2 {+R0.1}", "seq 2 {+R4.1}"].map(|words| logs.matches(words).count());
     assert_eq!(counts, [4, 1, 1], "{}", user.text());
     user.meanwhile(&["step all"]);
     let logs = lines(&user, PaneId::Logs).concat();
     assert_eq!(
-        ["{+R0.1}", "{+R4.1}"].map(|it| logs.matches(it).count()),
+        ["{+R0.1}", "{+R4.1}"].map(|words| logs.matches(words).count()),
         [5, 5],
         "{}",
         user.text()

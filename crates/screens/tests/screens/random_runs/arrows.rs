@@ -26,7 +26,8 @@ fn conflict(random: &mut Rng, earlier: usize) -> ScriptedCluster {
     let second = (first + random.usize(1..5)) % 5;
     cluster.run(&["pause", &format!("put x 1 @R{first}"), &format!("put x 2 @R{second}")]);
     loop {
-        let held: Vec<_> = cluster.view().in_flight.iter().map(|it| it.envelope.id).collect();
+        let held: Vec<_> =
+            cluster.view().in_flight.iter().map(|flight| flight.envelope.id).collect();
         let Some(id) = random.choice(held) else { return cluster };
         cluster.run(&[&format!("deliver {id}")]);
     }
