@@ -7,7 +7,7 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use crate::text;
-use epaxos_observe::events::cluster_event::{Effect, StepInput};
+use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::Entry;
 use epaxos_observe::events::results::brief;
 use epaxos_observe::events::trace::TraceLine;
@@ -131,11 +131,7 @@ fn is_decision(change: &StatusChange) -> bool {
 }
 
 fn replies(block: &mut String, entry: &Entry) {
-    let replies = entry.step.effects.iter().filter_map(|effect| match effect {
-        Effect::Reply(reply) => Some(reply),
-        Effect::Send(_) | Effect::Event(_) => None,
-    });
-    let replies: Vec<&Reply> = replies.collect();
+    let replies: Vec<&Reply> = entry.replies().collect();
     let at = entry.step.replica.to_string();
     for reply in replies.iter().take(REPLIES_MAX) {
         let label = format!("{}: {}", reply.command, brief(&reply.outcome));
