@@ -12,14 +12,17 @@ pub mod epochs; // The epochs of a cluster as the monitor sees them
 pub(crate) mod fields; // The fields that search terms such as `kind:Commit` are compared with
 pub mod in_flight; // The messages in flight: sent, but neither delivered nor lost
 pub mod interference; // Why two instances interfere: the cause of an edge in the dependency graph
+mod kept_paths; // The critical paths of the slowest requests, which outlast their steps
 pub mod members; // The members of a cluster as the monitor sees them
 pub(crate) mod message_index; // An index of messages by their instance
 pub(crate) mod past_conditions; // The network conditions at earlier log entries
 mod past_faults; // The lost messages of each instance, and the replicas that were unavailable at earlier log entries
 pub(crate) mod replica_view; // The state of one replica as the monitor sees it, derived from the entries of its steps
 pub(crate) mod silent_peers; // Which of the replicas that a leader treats as silent really do not answer
+pub mod tail; // Where the slowest tenth of the recent requests has waited
 pub mod wait; // The parts of a client's wait, and their causes
 mod wait_cause; // The one deduction of why a replica lacks a decision, now or during an earlier period
+mod wait_root; // Follows the periods of a wait for a decision to their roots
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
@@ -37,11 +40,11 @@ use crate::network::query::Query;
 use crate::network::slow_motion::SlowMotion;
 use crate::view::epoch_history::EpochHistory;
 use crate::view::in_flight::{Flight, InFlight};
+use crate::view::kept_paths::{KEEP_EVERY, KeptPaths};
 use crate::view::members::width;
 use crate::view::message_index::MessageIndex;
 use crate::view::past_conditions::PastConditions;
 use crate::view::past_faults::PastFaults;
-use crate::view::wait::KeptPaths;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -108,7 +111,7 @@ impl View {
             conditions_by: None,
             past_conditions: PastConditions::default(),
             past_faults: PastFaults::default(),
-            kept_paths: KeptPaths::new(),
+            kept_paths: KeptPaths::default(),
             epoch_history: EpochHistory::default(),
             load: None,
             breakpoint_hit: None,
@@ -317,7 +320,10 @@ impl View {
         if !matches!(entry.step.input, StepInput::Deliver(_) | StepInput::Propose(_)) {
             self.record_availability(entry.id);
         }
-        self.keep_paths();
+        if self.log.len().is_multiple_of(KEEP_EVERY) {
+            self.kept_paths =
+                self.kept_paths.renewed(&self.series, |slow| self.critical_path(slow));
+        }
         let mut lines = TraceLine::of(&entry, self.trace_len);
         if self.replicas.iter().any(|replica| !replica.reserved.is_empty()) {
             for line in &mut lines {
@@ -431,6 +437,7 @@ impl View {
         let own = |id| self.payload_at(entry.step.replica, id);
         let (mut fields, is_complete) = EventFields::of_step(&entry.step, own);
         fields.entry = Some(entry.id);
+        fields.use_clock_of_user(entry.id, self);
         if !is_complete {
             fields.add_payloads(|id| self.payload(id));
         }

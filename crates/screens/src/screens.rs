@@ -434,12 +434,10 @@ impl Screens {
             Screen::SpaceTime => self.focus_on(PaneId::SpaceTime),
             Screen::Graph => self.focus_on(PaneId::Execution),
             Screen::Lesson => self.focus_on(PaneId::Trace),
-            Screen::Overview
-            | Screen::Metrics
-            | Screen::Store
-            | Screen::Debug
-            | Screen::Faults
-            | Screen::Checks => self.show(Screen::Overview, PaneId::Trace),
+            Screen::Metrics => self.focus_on(PaneId::Clients),
+            Screen::Overview | Screen::Store | Screen::Debug | Screen::Faults | Screen::Checks => {
+                self.show(Screen::Overview, PaneId::Trace)
+            }
         }
     }
 

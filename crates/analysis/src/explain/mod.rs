@@ -58,7 +58,7 @@ pub use crate::explain::open_request::{Obstacle, waits_for};
 pub use crate::explain::request_times::explain_with_times;
 pub use crate::explain::sentence::sentence;
 pub use crate::explain::story::{Story, StoryLine};
-pub use crate::explain::wait::part_summary;
+pub use crate::explain::wait::{main_cause, part_summary, repair_name};
 
 /// Answers a question from the view. Every question gets an answer, even if it only says that no
 /// replica knows the instance.

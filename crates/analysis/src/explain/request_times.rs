@@ -6,14 +6,15 @@ use std::time::Duration;
 use crate::explain::answer::{Answer, Bar, Clause, ClauseLink};
 use crate::explain::phrase::{line, shorten};
 use crate::explain::question::{About, Question};
-use crate::explain::wait::part_clause;
+use crate::explain::wait::{blocker_name, part_clause, repair_name, why_it_blocks};
 use crate::explain::{explain, message};
 use epaxos_observe::events::cluster_event::StepInput;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::metrics::series::{LONG_WAIT, Request};
+use epaxos_observe::text::count::counted;
 use epaxos_observe::text::time::{short_duration, timestamp};
 use epaxos_observe::view::View;
-use epaxos_observe::view::wait::{WaitCause, WaitPart, main_part};
+use epaxos_observe::view::wait::{Root, WaitCause, WaitPart, main_part, sums};
 use epaxos_protocol::terms::id::{InstanceId, MessageId};
 use epaxos_protocol::terms::message::Envelope;
 
@@ -38,23 +39,43 @@ fn add_path(answer: &mut Answer, view: &View, id: InstanceId) {
     let Some(request) = view.request_of(id) else { return };
     let parts = view.critical_path(&request);
     let wait: Duration = parts.iter().map(|part| part.took).sum();
-    let least = if parts.iter().all(WaitPart::is_usual) { LONG_WAIT } else { NOTICEABLE };
+    let is_usual = |part: &WaitPart| {
+        part.blocker.is_none()
+            && matches!(part.root, Root::RoundTrip | Root::Conflict)
+            && part.cause != WaitCause::HeldBack
+    };
+    let least = if parts.iter().all(is_usual) { LONG_WAIT } else { NOTICEABLE };
     // Slow motion alone is no wait.
     if wait < view.conditions.slow.in_real_time(least) {
         return;
     }
     answer.facts = vec![line(headline(&request, id, wait))];
+    answer.facts.extend(summed(&parts).map(line));
     answer.main_clause = main_part(&parts).unwrap_or(0);
     let mut start = Duration::ZERO;
     let rows = parts.iter().map(|part| {
-        let bar = Bar { start, took: part.took, whole: wait, is_fault: is_fault(part.cause) };
+        let bar = Bar { start, took: part.took, whole: wait, is_fault: part.root.is_fault() };
         start += part.took;
         let step = part.evidence().filter(|step| view.log.get(*step).is_some());
         let awaited = part.awaited.map(|awaited| ClauseLink::Instance(awaited, None));
         let link = step.map(ClauseLink::Entry).or(awaited);
-        Clause { text: describe(part, id), link, bar: Some(bar) }
+        Clause { text: describe(part, id, view), link, bar: Some(bar) }
     });
-    answer.clauses.splice(0..0, rows);
+    let mut blockers: Vec<_> =
+        parts.iter().filter_map(|part| part.awaited.zip(part.blocker.as_ref())).collect();
+    blockers.dedup_by_key(|(awaited, _)| *awaited);
+    let reasons = blockers.into_iter().filter_map(|(awaited, blocker)| {
+        let link = Some(ClauseLink::Instance(awaited, None));
+        Some(Clause { text: line(why_it_blocks(awaited, blocker)?), link, bar: None })
+    });
+    answer.clauses.splice(0..0, rows.chain(reasons));
+}
+
+/// Returns the sum of each root, if one has several parts.
+fn summed(parts: &[WaitPart]) -> Option<String> {
+    let sums = sums(parts);
+    let words = sums.iter().map(|(root, sum)| format!("{} {}", root.name(), short_duration(*sum)));
+    (sums.len() < parts.len()).then(|| format!("In sum: {}.", words.collect::<Vec<_>>().join(", ")))
 }
 
 fn headline(request: &Request, id: InstanceId, wait: Duration) -> String {
@@ -68,32 +89,29 @@ fn headline(request: &Request, id: InstanceId, wait: Duration) -> String {
 }
 
 /// Describes a part of the wait for the instance `own`.
-fn describe(part: &WaitPart, own: InstanceId) -> String {
-    let summary = part_clause(part);
-    let text = match part.awaited {
+fn describe(part: &WaitPart, own: InstanceId, view: &View) -> String {
+    let cause = part_clause(part);
+    let text = match (part.awaited, &part.blocker) {
         _ if part.cause == WaitCause::Unknown => {
             return "unknown: the monitor has skipped or forgotten these steps".to_owned();
         }
-        Some(_) if part.is_dependency => format!("waited for {summary}"),
-        Some(noop) if noop != own => format!("first try as {noop}: {summary}"),
-        _ => summary,
+        (Some(id), Some(blocker)) if part.more > 0 => {
+            let conflicts = counted(part.more + 1, "conflict");
+            format!("waited for {conflicts} in a row, up to {}", blocker_name(id, blocker))
+        }
+        (Some(id), Some(blocker)) => format!("waited for {}: {cause}", blocker_name(id, blocker)),
+        (Some(noop), None) if noop != own => format!("first try as {noop}: {cause}"),
+        _ => cause,
     };
-    match (part.cause, part.evidence()) {
+    let text = match (part.cause, part.evidence()) {
         (WaitCause::Lost { step: Some(loss), .. }, _) => format!("{text} at #{loss}"),
         (_, Some(end)) => format!("{text}, until #{end}"),
         (_, None) => text,
+    };
+    match part.repair {
+        Some(repair) => format!("{text} ({})", repair_name(repair, &view.config.options)),
+        None => text,
     }
-}
-
-fn is_fault(cause: WaitCause) -> bool {
-    !matches!(
-        cause,
-        WaitCause::Travel(_)
-            | WaitCause::Paused
-            | WaitCause::HeldBack
-            | WaitCause::Change
-            | WaitCause::Unknown
-    )
 }
 
 /// Returns a line each for the content of a message, its command, its sending and its end.

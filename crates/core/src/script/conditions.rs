@@ -3,7 +3,6 @@
 use crate::script::command::ScriptCommand;
 use crate::script::faults::{self, check_rule_count};
 use crate::script::topology;
-use crate::script::words::delay_word;
 use epaxos_observe::network::conditions::NetworkConditions;
 use epaxos_observe::network::links::{LinkId, PerLink};
 use epaxos_protocol::terms::id::ReplicaId;
@@ -21,9 +20,9 @@ pub(crate) fn to_commands(conditions: &NetworkConditions) -> Vec<String> {
     lines.extend(conditions.cuts.iter().map(|LinkId { from, to }| format!("cut {from} {to}")));
     lines.extend(per_link("loss", &conditions.loss, |percent| percent.to_string()));
     lines.extend(per_link("dup", &conditions.duplicates, |percent| percent.to_string()));
-    lines.extend(per_link("delay", &conditions.link_delays, delay_word));
+    lines.extend(per_link("delay", &conditions.link_delays, |delay| delay.to_string()));
     let delays = conditions.delays.iter();
-    lines.extend(delays.map(|(filter, delay)| format!("delay {} {filter}", delay_word(*delay))));
+    lines.extend(delays.map(|(filter, delay)| format!("delay {delay} {filter}")));
     lines.extend(
         conditions.topology.iter().map(|it| format!("topology {}", topology::to_words(it))),
     );

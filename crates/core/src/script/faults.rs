@@ -9,7 +9,7 @@ use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::quorum::ReplicaSet;
 
 /// Returns the network conditions after a change, or the reason of its failure.
-pub(super) fn changed(
+pub(crate) fn changed(
     change: &NetworkChange,
     conditions: &NetworkConditions,
     replicas: usize,

@@ -18,5 +18,5 @@ pub mod watch; // The command `watch`: the changes that one replica executes, de
 mod why; // The arguments of `why`: the subject of a question, and the question about it
 pub mod words; // The arguments of commands, except plain text: replicas, descriptions of messages, numbers and times
 
-mod faults; // Applies the commands for faults of links to the network conditions
+pub(crate) mod faults; // Applies the commands for faults of links to the network conditions
 mod operations; // The commands that propose one operation

@@ -10,7 +10,6 @@ use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_observe::text::former_names::Named;
-use epaxos_observe::text::time::time_word;
 use epaxos_protocol::terms::command::RequestId;
 use epaxos_protocol::terms::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
 use epaxos_protocol::terms::message::MessageKind;
@@ -255,7 +254,7 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
 }
 
 /// Parses a delay: a time, or a range of times, such as `5ms..40ms`.
-pub(crate) fn delay(text: &str) -> Result<Delay, String> {
+pub fn delay(text: &str) -> Result<Delay, String> {
     let Some((min, max)) = text.split_once("..") else {
         return duration(text).map(Delay::fixed);
     };
@@ -267,14 +266,6 @@ pub(crate) fn delay(text: &str) -> Result<Delay, String> {
         return Ok(Delay { min, max });
     }
     Err("the first time of a range must be shorter, such as 5ms..40ms".to_owned())
-}
-
-/// Formats a delay as a word of a command.
-pub fn delay_word(delay: Delay) -> String {
-    if delay.min == delay.max {
-        return time_word(delay.min);
-    }
-    format!("{}..{}", time_word(delay.min), time_word(delay.max))
 }
 
 /// The longest time in a command.

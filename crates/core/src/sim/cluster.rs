@@ -250,6 +250,15 @@ impl SimulatedCluster {
         self.publish(ClusterEvent::Held(envelope.clone(), why));
     }
 
+    /// Publishes why each message in flight waits.
+    fn hold_anew(&mut self) {
+        let flights: Vec<_> =
+            self.view.in_flight.iter().map(|flight| flight.envelope.clone()).collect();
+        for envelope in &flights {
+            self.arrive(envelope);
+        }
+    }
+
     /// Sends an error to all clients that wait for an answer of a replica.
     fn fail_requests(&mut self, replica: ReplicaId, error: &str) {
         let lost: Vec<_> = self.open.extract_if(.., |(at, _)| *at == replica).collect();
@@ -426,11 +435,7 @@ impl Cluster for SimulatedCluster {
 
     fn set_conditions(&mut self, conditions: NetworkConditions) -> Result<(), ControlError> {
         self.publish(ClusterEvent::Conditions(conditions));
-        let flights: Vec<_> =
-            self.view.in_flight.iter().map(|flight| flight.envelope.clone()).collect();
-        for envelope in &flights {
-            self.arrive(envelope);
-        }
+        self.hold_anew();
         Ok(())
     }
 

@@ -4,14 +4,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::timeline::compare_clients::ClientComparison;
+use crate::timeline::compare_row::{ComparisonRow, row};
 use crate::timeline::equivalence::are_equivalent;
 use epaxos_analysis::explain::sentence;
 use epaxos_observe::events::cluster_event::Effect;
 use epaxos_observe::events::log::EntryId;
 use epaxos_observe::events::trace::TraceLine;
-use epaxos_observe::metrics::series::{Series, Stage};
-use epaxos_observe::text::count::ratio;
-use epaxos_observe::text::time::short_time;
 use epaxos_observe::view::{InstanceView, View};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::terms::command::Outcome;
@@ -26,8 +25,8 @@ pub struct Comparison {
     pub diverged_at: Option<EntryId>,
     /// What happens there in each run, as a sentence. None if the run is over.
     pub at_divergence: [Option<String>; 2],
-    /// The figures of the dashboard, over the whole of each run.
-    pub figures: Vec<ComparisonRow>,
+    /// What the clients have experienced.
+    pub clients: ClientComparison,
     /// The compared values: of the whole run first, then of each instance.
     pub rows: Vec<ComparisonRow>,
     /// The entries from the divergence on, each as one line of text. None if the run is
@@ -35,24 +34,6 @@ pub struct Comparison {
     pub entries: Vec<[Option<String>; 2]>,
     /// How many more entries follow.
     pub more: u64,
-}
-
-/// One value, compared.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ComparisonRow {
-    /// The instance. None if the value belongs to the whole run.
-    pub instance: Option<InstanceId>,
-    /// What the value is.
-    pub label: &'static str,
-    /// The value in each run.
-    pub values: [String; 2],
-}
-
-impl ComparisonRow {
-    /// Whether the values differ.
-    pub fn differs(&self) -> bool {
-        self.values[0] != self.values[1]
-    }
 }
 
 /// Compares two runs of clusters with the same configuration, as far as their logs reach back.
@@ -74,7 +55,7 @@ pub fn compare(runs: [&View; 2]) -> Comparison {
     Comparison {
         diverged_at,
         at_divergence,
-        figures: figures(runs),
+        clients: ClientComparison::of(runs),
         rows,
         entries,
         more: end - last,
@@ -118,43 +99,6 @@ fn first_difference(runs: [&View; 2]) -> Option<EntryId> {
         let [one, other] = [one, other].map(|log| log.get(*id).map(|entry| &entry.step));
         !one.zip(other).is_some_and(|(one, other)| are_equivalent(one, other))
     })
-}
-
-fn row(
-    instance: Option<InstanceId>,
-    label: &'static str,
-    runs: [&View; 2],
-    value: impl Fn(&View) -> String,
-) -> ComparisonRow {
-    ComparisonRow { instance, label, values: runs.map(value) }
-}
-
-fn figures(runs: [&View; 2]) -> Vec<ComparisonRow> {
-    let of = |label, value: &dyn Fn(&Series) -> Option<String>| {
-        row(None, label, runs, |view| value(&view.series).unwrap_or_else(|| "–".to_owned()))
-    };
-    let answers = |series: &Series| series.total().reached(Stage::Answer);
-    let latency = |label, percent, stage| {
-        of(label, &|series| series.total().percentile(percent, stage).map(short_time))
-    };
-    vec![
-        of("answers", &|series| Some(answers(series).to_string())),
-        of("answers/s", &|series| {
-            // Without a commit, there is no rate.
-            series.first_commit()?;
-            Some(ratio(answers(series) * 1_000, series.span_since(0).as_millis().try_into().ok()?))
-        }),
-        of("waiting or failed", &|series| {
-            Some((series.waiting()? + series.total().failures).to_string())
-        }),
-        latency("answer p50", 50, Stage::Answer),
-        latency("answer p99", 99, Stage::Answer),
-        latency("commit p50", 50, Stage::Commit(None)),
-        of("fast path share", &|series| Some(format!("{}%", series.total().fast_percent()?))),
-        of("messages per command", &|series| {
-            Some(ratio(series.total().messages, series.total().committed()))
-        }),
-    ]
 }
 
 fn run_rows(runs: [&View; 2]) -> Vec<ComparisonRow> {

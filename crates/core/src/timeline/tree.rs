@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::sim::cluster::SimulatedCluster;
+use crate::timeline::branch::Settings;
 use crate::timeline::checkpoints::Checkpoints;
 use epaxos_observe::control::cluster::Cluster;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent};
@@ -236,7 +237,7 @@ impl RunTree {
     }
 
     /// Returns the name if it is valid and unused.
-    fn check_new_name(&self, name: &str) -> Result<String, String> {
+    pub(super) fn check_new_name(&self, name: &str) -> Result<String, String> {
         let is_allowed = |c: char| c.is_alphanumeric() || "-_.".contains(c);
         if name.is_empty() || !name.chars().all(is_allowed) {
             return Err(format!("\"{name}\" cannot name a branch: use letters, digits, - _ ."));
@@ -378,7 +379,7 @@ impl RunTree {
     }
 
     /// Returns the cluster at the target of a finished seek.
-    fn finish_seek(&self, seek: Seek) -> SimulatedCluster {
+    pub fn finish_seek(&self, seek: Seek) -> SimulatedCluster {
         let at = seek.at();
         let mut cluster = seek.cluster;
         self.apply_settings(seek.id, at, &mut cluster);
@@ -479,13 +480,18 @@ impl RunTree {
         Ok(id)
     }
 
+    /// Returns the settings that people changed at position `at` of a branch.
+    pub(super) fn settings(&self, id: BranchId, at: u64) -> Option<&Settings> {
+        let branch = self.get(id)?;
+        match branch.fork.filter(|(_, shared)| at < *shared) {
+            Some((from, _)) => self.settings(from, at),
+            None => branch.settings.get(&at),
+        }
+    }
+
     /// Applies the settings that people changed at position `at` of a branch.
     pub fn apply_settings(&self, id: BranchId, at: u64, cluster: &mut SimulatedCluster) {
-        let Some(branch) = self.get(id) else { return };
-        if let Some((from, _)) = branch.fork.filter(|(_, shared)| at < *shared) {
-            return self.apply_settings(from, at, cluster);
-        }
-        let Some(settings) = branch.settings.get(&at) else { return };
+        let Some(settings) = self.settings(id, at) else { return };
         if let Some(conditions) = &settings.conditions {
             let set = cluster.set_conditions(conditions.clone());
             set.expect("a simulated cluster accepts all conditions");

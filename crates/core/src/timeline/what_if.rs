@@ -339,13 +339,8 @@ impl WhatIf {
         Some(ReplayStep { input, ..step.clone() })
     }
 
-    /// Returns the message of the branch that corresponds to a message of the original.
     fn corresponding(&self, id: MessageId) -> Option<MessageId> {
-        let there = &self.original.in_flight().get(id)?.envelope;
-        let is_same = |here: &Envelope| identity(here) == identity(there);
-        let named = self.changed.in_flight().get(id).map(|flight| &flight.envelope);
-        let others = self.changed.in_flight().iter().map(|flight| &flight.envelope);
-        named.into_iter().chain(others).find(|here| is_same(here)).map(|here| here.id)
+        corresponding(&self.original.in_flight().get(id)?.envelope, &self.changed)
     }
 
     /// Delivers the next message, except the late one, which comes after all others. Then timers
@@ -377,6 +372,14 @@ impl WhatIf {
 /// Returns the next timer of a replica, which only one of the two clusters may have.
 fn timer(cluster: &SimulatedCluster, at: ReplicaId) -> Option<(Time, Timer)> {
     cluster.replicas().hosts().nth(at.index())?.next_timer()
+}
+
+/// Returns the message of a branch that corresponds to a message of the original.
+pub(super) fn corresponding(there: &Envelope, changed: &SimulatedCluster) -> Option<MessageId> {
+    let is_same = |here: &Envelope| identity(here) == identity(there);
+    let named = changed.in_flight().get(there.id).map(|flight| &flight.envelope);
+    let others = changed.in_flight().iter().map(|flight| &flight.envelope);
+    named.into_iter().chain(others).find(|here| is_same(here)).map(|here| here.id)
 }
 
 /// Returns the properties that corresponding messages share.

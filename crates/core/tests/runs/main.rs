@@ -3,6 +3,7 @@
 mod decisions;
 mod default_observer;
 mod excerpts;
+mod experiments;
 mod links;
 mod load;
 mod missing_commits;

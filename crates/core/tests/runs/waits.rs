@@ -21,7 +21,7 @@ use epaxos_protocol::terms::command::RequestId;
 use epaxos_protocol::terms::instance::Phase;
 use epaxos_protocol::terms::message::MessageKind;
 
-fn run_with(config: ClusterConfig, script: &str) -> SimulatedCluster {
+pub fn run_with(config: ClusterConfig, script: &str) -> SimulatedCluster {
     let mut cluster = SimulatedCluster::new(config);
     cluster.record_events();
     let mut session = Session::default();
@@ -31,8 +31,21 @@ fn run_with(config: ClusterConfig, script: &str) -> SimulatedCluster {
     cluster
 }
 
-fn run(script: &str) -> SimulatedCluster {
+pub fn run(script: &str) -> SimulatedCluster {
     run_with(ClusterConfig::new(5), script)
+}
+
+/// Returns the tree of a run, with each change of the conditions at its step.
+pub fn tree_of(cluster: &mut SimulatedCluster) -> RunTree {
+    let config = cluster.view().config.clone();
+    let mut tree = RunTree::new(config.clone());
+    let mut view = View::new(config);
+    for event in cluster.take_events() {
+        tree.record_event(BranchId::MAIN, &event);
+        view.apply(event);
+        tree.record_view(BranchId::MAIN, &view);
+    }
+    tree
 }
 
 /// A load, during which replicas crash and restart, and partitions come and go.
@@ -58,7 +71,7 @@ fn faulty(seed: u64, periods: u32) -> SimulatedCluster {
 
 fn kept(view: &View) -> impl Iterator<Item = &Request> {
     let series = &view.series;
-    series.open_requests().chain(series.slowest_requests()).chain(series.latest_requests())
+    series.open_requests().chain(series.ended_requests())
 }
 
 /// Returns the wait of each request that has ended, by the clock of its replica, and the open requests.
@@ -157,9 +170,7 @@ fn check_what_ifs(seed: u64, most: usize) {
         "seed {seed}; delay 20ms..60ms; loss 3; load 10/s conflict=50; sleep 3s; load off; sleep 20s"
     );
     let mut cluster = run(&script);
-    let mut tree = RunTree::new(ClusterConfig::new(5));
-    cluster.take_events().iter().for_each(|event| tree.record_event(BranchId::MAIN, event));
-    tree.record_view(BranchId::MAIN, cluster.view());
+    let mut tree = tree_of(&mut cluster);
     let view = cluster.view();
     let mut tried = BTreeSet::new();
     for request in view.series.slowest_requests() {
@@ -232,16 +243,56 @@ fn each_fault_has_its_part() {
         ),
         (
             format!("{lost_commit}; put x 2 @R4; sleep 400ms; put y 1 @R4; sleep 1s"),
-            vec![(20, own), (400, "R3.0: lost Commit to R4")],
+            vec![(20, own), (400, "lost Commit to R4, for put x 1 (R3.0)")],
         ),
         (
             "delay 2s kind=Commit; put x 1 @R3; sleep 50ms; put x 2 @R4; sleep 3s".to_owned(),
-            vec![(20, own), (1950, "R3.0: its Commit was on its way")],
+            vec![(20, own), (1950, "slow link R3→R4, for put x 1 (R3.0)")],
+        ),
+        ("delay 100ms R0 R1; put x 1; sleep 1s".to_owned(), vec![(100, "slow link R0→R1"), (10, own)]),
+        ("delay 500ms R0 R1; put x 1; sleep 1s".to_owned(), vec![(300, "slow link R0→R1"), (20, own)]),
+        ("cut R0 R1; put x 1; sleep 1s".to_owned(), vec![(300, "cut link to R1"), (20, own)]),
+        (
+            "put x 1; put x 2 @R4; sleep 1s".to_owned(),
+            vec![(20, own), (20, "slow path after a conflict")],
+        ),
+        // The loss was over before the wait for that instance began.
+        (
+            "loss 100 R0 R1; put x 1; sleep 295ms; put x 2 @R2; sleep 1s".to_owned(),
+            vec![(20, own), (35, "lost PreAccept to R1, for put x 1 (R0.0)")],
+        ),
+        // The crash has begun and ended within one round.
+        (
+            "loss 100 R1 R2; put x 1 @R1; sleep 50ms; put x 2 @R3; crash R1; sleep 1s; restart R1; sleep 9s"
+                .to_owned(),
+            vec![
+                (20, own),
+                (1290, "R1 was down, for put x 1 (R1.0)"),
+                (70, "lost PreAccept to R2, for put x 1 (R1.0)"),
+                (20, "slow path after the loss, for put x 1 (R1.0)"),
+            ],
         ),
     ] {
         let expected: Vec<_> =
             expected.into_iter().map(|(took, text)| (took, text.to_owned())).collect();
         assert_eq!(last_path(&script), expected, "{script}");
+    }
+}
+
+#[test]
+fn a_blocker_with_another_key_is_named_with_its_reason() {
+    let lost =
+        "delay 10ms; hold kind=Commit to=R4; get e @R3; sleep 50ms; drop kind=Commit; release";
+    let cluster = run(&format!(
+        "{lost}; put x 1 @R3; sleep 50ms; put x 2 @R4; sleep 400ms; put y 1 @R4; sleep 1s"
+    ));
+    let question = Question::new(About::Instance("R4.0".parse().unwrap()));
+    let text = explain_with_times(cluster.view(), &question).lines().join("\n");
+    for part in [
+        "waited for get e (R3.0): its Commit to R4 was lost at #8 (--ask-after 300ms)",
+        "get e (R3.0) does not conflict with it, but a dependency on R3 covers all its earlier slots",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
     }
 }
 

@@ -39,8 +39,9 @@ pub fn pause_at_breakpoint(
         None => Ok(vec![]),
         Some(broke) => {
             let conditions = &cluster.view().conditions;
-            if !conditions.paused {
-                let paused = NetworkConditions { paused: true, ..conditions.clone() };
+            let mut paused = NetworkConditions { paused: true, ..conditions.clone() };
+            paused.breakpoints.retain(|at| !broke.spends(at));
+            if paused != *conditions {
                 cluster.set_conditions(paused).map_err(|error| error.to_string())?;
             }
             Ok(vec![broke.to_string()])

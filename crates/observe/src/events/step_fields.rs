@@ -25,7 +25,7 @@ impl<'a> EventFields<'a> {
                 }
                 Effect::Reply(reply) => {
                     fields.events.push("reply");
-                    fields.commands.push(&reply.command);
+                    fields.add_reply(reply);
                 }
                 Effect::Send(_) => {}
             }

@@ -7,6 +7,7 @@ mod request;
 mod tally;
 mod user_clock;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::time::Duration;
@@ -14,6 +15,7 @@ use std::time::Duration;
 use crate::events::cluster_event::{Effect, Step, StepInput};
 use crate::events::log::{Entry, EntryId};
 use crate::metrics::series::clients::Clients;
+use crate::metrics::series::request::LATEST_KEPT;
 use crate::metrics::series::tally::three_digits;
 use crate::metrics::series::user_clock::UserClock;
 use crate::network::load::LoadSettings;
@@ -25,7 +27,7 @@ use epaxos_protocol::terms::time::Time;
 
 pub use crate::metrics::series::clients::LONG_WAIT;
 pub use crate::metrics::series::marks::Mark;
-pub use crate::metrics::series::request::{Request, RequestEnd, RequestKey};
+pub use crate::metrics::series::request::{Request, RequestEnd, RequestKey, SLOWEST_KEPT};
 pub use crate::metrics::series::tally::{Stage, Tally};
 
 /// The values of the steps so far.
@@ -87,6 +89,13 @@ pub struct Change {
     lost: Option<ReplicaId>,
 }
 
+impl Change {
+    /// Returns the replica whose process has become unreachable.
+    pub fn lost(&self) -> Option<ReplicaId> {
+        self.lost
+    }
+}
+
 impl Series {
     /// For how many seconds the tallies are kept.
     pub const SECONDS_KEPT: u64 = 120;
@@ -94,6 +103,21 @@ impl Series {
     /// Returns how long the cluster has run.
     pub fn present(&self) -> Duration {
         self.clock.present()
+    }
+
+    /// Returns the time of the latest step on the clock of the cluster.
+    pub fn cluster_time(&self) -> Time {
+        self.clock.now()
+    }
+
+    /// Returns what the clock of a replica has shown then. That of another process began at its own start.
+    pub fn time_at(&self, id: ReplicaId) -> Time {
+        self.clock.now_at(id)
+    }
+
+    /// Returns the load at this point of the run, if the run has recorded it.
+    pub fn load(&self) -> Option<LoadSettings> {
+        self.load
     }
 
     /// Returns the last second of the charts. It stops following the present while the cluster is idle,
@@ -174,8 +198,8 @@ impl Series {
     }
 
     /// Says that the cluster has run for this real time since the last call. An idle cluster has no steps
-    /// that would show it. The speed has no effect, because the events of the run determine it.
-    pub fn wait(&mut self, time: Duration, _slow: SlowMotion) {
+    /// that would show it.
+    pub fn wait(&mut self, time: Duration) {
         self.clock.wait(time);
         self.flag_partial_seconds();
         self.forget_old_seconds();
@@ -228,8 +252,32 @@ impl Series {
     }
 
     /// Returns the last requests that have ended, the latest first.
-    pub fn latest_requests(&self) -> impl Iterator<Item = &Request> {
+    pub fn latest_requests(&self) -> impl ExactSizeIterator<Item = &Request> {
         self.clients.ended.latest()
+    }
+
+    /// Returns the latest and the slowest requests that have ended, each once.
+    pub fn ended_requests(&self) -> impl Iterator<Item = &Request> {
+        self.latest_requests().chain(self.clients.ended.earlier())
+    }
+
+    /// Returns the slowest tenth of the latest answered requests and of those that still wait, in no order. A wait
+    /// without any time has no cause, and is left out.
+    pub fn slowest_tenth(&self) -> Vec<&Request> {
+        let answered = self.latest_requests().filter_map(|own| Some((own.answered_after()?, own)));
+        let open = self.open_requests().take(LATEST_KEPT).map(|own| (own.age(self.present()), own));
+        let mut waits: Vec<_> = answered.chain(open).collect();
+        let tenth = waits.len().div_ceil(10);
+        if tenth < waits.len() {
+            waits.select_nth_unstable_by_key(tenth, |(wait, own)| Reverse((*wait, own.first_step)));
+        }
+        let slowest = waits.into_iter().take(tenth).filter(|(wait, _)| !wait.is_zero());
+        slowest.map(|(_, request)| request).collect()
+    }
+
+    /// Returns how many requests have ended, including those that the monitor has forgotten.
+    pub fn ended_count(&self) -> u64 {
+        self.clients.ended.count
     }
 
     /// Returns how many requests the monitor has seen, including those that it has forgotten.
@@ -251,7 +299,8 @@ impl Series {
         }
     }
 
-    pub(crate) fn set_load(&mut self, load: Option<LoadSettings>) {
+    /// Marks a change of the load.
+    pub fn set_load(&mut self, load: Option<LoadSettings>) {
         if std::mem::replace(&mut self.load, load) != load {
             self.change(vec![Mark::of_load(load)]);
         }
@@ -374,6 +423,10 @@ impl Series {
                 Effect::Reply(reply) => {
                     let measured = self.clients.answer(entry, reply, &self.clock);
                     self.reach(Stage::Answer, step.replica, 1, measured);
+                    // A repeated answer has no commit of its own.
+                    let commit = measured.map(|all| reply.commit_latency.unwrap_or(all).min(all));
+                    let commit = self.without_pause(measured).and(commit);
+                    self.reach(Stage::CommitOfAnswer, step.replica, 1, commit);
                 }
                 Effect::Send(envelope) => match self.open.get_mut(&envelope.message.instance()) {
                     Some(open) => open.messages += 1,
@@ -468,15 +521,17 @@ impl Series {
 
     /// Counts commands that reach a stage in the latest step, after this time on the replicas' clocks.
     fn reach(&mut self, stage: Stage, leader: ReplicaId, count: u64, measured: Option<Duration>) {
-        // A time that includes a pause says nothing.
-        let has_run =
-            |time: &Duration| self.paused_at.is_none_or(|at| self.clock.now().since(at) > *time);
-        let measured = measured.filter(has_run);
+        let measured = self.without_pause(measured);
         let latency = measured.map(|time| three_digits(self.clock.convert(time)));
         self.count(|tally| tally.add_commands(stage, count, latency));
         let rounded =
             measured.and_then(|time| ((time.as_micros() + 500) / 1000 * 1000).try_into().ok());
         self.sites[leader.index()].add_commands(stage, count, rounded);
+    }
+
+    /// Returns a time that ends with the latest step, unless it includes a pause, and so says nothing.
+    fn without_pause(&self, measured: Option<Duration>) -> Option<Duration> {
+        measured.filter(|time| self.paused_at.is_none_or(|at| self.clock.now().since(at) > *time))
     }
 
     /// Changes the tally of the latest step's second, and that of the whole run.

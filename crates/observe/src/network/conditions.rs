@@ -109,6 +109,13 @@ impl NetworkConditions {
         met.map_or_else(|| self.link_delays.of(LinkId::of(envelope)), |(_, delay)| *delay)
     }
 
+    /// Whether a message may take longer than others, because of its link or of a rule.
+    pub(crate) fn singles_out(&self, envelope: &Envelope) -> bool {
+        let for_all = self.delays.iter().find(|(filter, _)| filter.is_any());
+        let common = for_all.map_or(self.link_delays.all(), |(_, delay)| *delay);
+        self.fault_delay(envelope).max > common.max
+    }
+
     /// Whether a message has no delay but that of slow motion.
     pub fn is_only_slowed(&self, envelope: &Envelope) -> bool {
         !self.slow.is_off() && self.topology.is_none() && self.fault_delay(envelope).is_none()

@@ -1,8 +1,10 @@
 //! The fields that queries can test, of trace lines, steps, messages and instances.
 
+use std::time::Duration;
+
 use crate::causality::EntryId;
 use crate::network::links::LinkId;
-use epaxos_protocol::event::{Event, Timer};
+use epaxos_protocol::event::{Cause, Event, Reply, Timer};
 use epaxos_protocol::terms::command::{Command, Operation, Payload};
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
 use epaxos_protocol::terms::instance::{Path, Phase};
@@ -29,6 +31,10 @@ pub struct EventFields<'a> {
     pub component: Option<u64>,
     /// The log entry that it belongs to, or that last changed it.
     pub entry: Option<EntryId>,
+    /// How long its clients have waited.
+    pub(crate) waits: Vec<Duration>,
+    /// Whether it pre-accepts an instance with unchanged attributes, if it pre-accepts one.
+    pub(crate) agrees: Option<bool>,
     /// The link of its message.
     pub(crate) link: Option<LinkId>,
     /// The key of a store entry.
@@ -66,6 +72,11 @@ impl<'a> EventFields<'a> {
         }
     }
 
+    pub(crate) fn add_reply(&mut self, reply: &'a Reply) {
+        self.commands.push(&reply.command);
+        self.waits.extend(reply.execute_latency.or(reply.commit_latency));
+    }
+
     /// If there are no payloads yet, adds those that `payload` knows for the instances.
     pub(crate) fn add_payloads(&mut self, payload: impl Fn(InstanceId) -> Option<&'a Payload>) {
         if self.payloads.is_empty() && self.commands.is_empty() {
@@ -86,6 +97,9 @@ impl<'a> EventFields<'a> {
                 self.phases.push(change.to);
                 self.seqs.push(change.after.seq);
                 self.payloads.push(&change.payload);
+                if let Cause::PreAccept { proposal, .. } = &change.cause {
+                    self.agrees = Some(*proposal == change.after);
+                }
             }
             Event::Executed { payload, component, .. } => {
                 self.phases.push(Phase::Executed);

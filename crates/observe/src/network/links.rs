@@ -1,11 +1,12 @@
 //! The links between replicas, and their faults.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::text::time::time_word;
 use epaxos_protocol::terms::id::{MessageId, ReplicaId};
 use epaxos_protocol::terms::message::Envelope;
 use epaxos_protocol::util::rng;
@@ -77,6 +78,20 @@ impl<T: Copy + Default + PartialEq> PerLink<T> {
         }
     }
 
+    /// Returns the value that was set since an earlier state, with its link. `None` stands for all links.
+    pub(crate) fn change_since(&self, old: &Self) -> (T, Option<LinkId>) {
+        let links: BTreeSet<_> = self.exceptions.keys().chain(old.exceptions.keys()).collect();
+        let changed: Vec<_> =
+            links.into_iter().filter(|link| self.of(**link) != old.of(**link)).collect();
+        let link = match changed[..] {
+            [only] if self.all == old.all => Some(*only),
+            // A monitor that attaches sees several changes at once.
+            _ if self.all == T::default() => self.exceptions.keys().next().copied(),
+            _ => None,
+        };
+        (link.map_or(self.all, |link| self.of(link)), link)
+    }
+
     /// Returns whether all links have the default value.
     pub fn is_default(&self) -> bool {
         self.all == T::default() && self.exceptions.is_empty()
@@ -108,6 +123,16 @@ impl Delay {
         let width = self.max.saturating_sub(self.min).as_micros();
         let micros = (u128::from(random).saturating_mul(width + 1)) >> u64::BITS;
         self.min + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
+    }
+}
+
+/// Formats the argument of the command `delay`, such as `20ms..60ms`.
+impl fmt::Display for Delay {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.min != self.max {
+            write!(f, "{}..", time_word(self.min))?;
+        }
+        f.write_str(&time_word(self.max))
     }
 }
 

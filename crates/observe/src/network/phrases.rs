@@ -61,7 +61,7 @@ fn plain_term(term: &str, is_negated: bool) -> String {
 }
 
 /// The names of all terms.
-pub(super) const NAMES: [&str; 13] = [
+pub(super) const NAMES: [&str; 14] = [
     "kind",
     "from",
     "to",
@@ -75,6 +75,7 @@ pub(super) const NAMES: [&str; 13] = [
     "since",
     "component",
     "seq",
+    "answer",
 ];
 
 const SIGNS: [char; 5] = [':', '=', '<', '>', '!'];

@@ -1,9 +1,11 @@
 //! The language of filters and breakpoints: `key:x leader:R0 kind:Accept path:slow replica:R3
-//! since:#40 component>1 !word`. All terms must match. A colon and an equals sign mean the same.
+//! since:#40 component>1 answer>1s !word`. All terms must match. A colon and an equals sign mean the same.
 
 mod likely_mistakes;
+mod screen_words;
 
 use std::fmt;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +15,7 @@ use crate::network::phrases;
 use crate::text::former_names::Named;
 use crate::text::quoting;
 use crate::text::schema;
+use crate::text::time::time_word;
 use epaxos_protocol::terms::command::shown::quoted;
 use epaxos_protocol::terms::command::text;
 use epaxos_protocol::terms::id::{InstanceId, ReplicaId};
@@ -48,6 +51,9 @@ enum Test {
     Since(EntryId),
     Component(Relation, u64),
     Sequence(Relation, u64),
+    Answer(Relation, Duration),
+    /// Always holds. A breakpoint with it is removed at its first match.
+    Once,
     Word(String),
 }
 
@@ -63,16 +69,20 @@ struct Names<T> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Relation {
     Less,
+    AtMost,
     Equal,
+    AtLeast,
     More,
 }
 
 impl Relation {
-    fn holds(self, number: u64, other: u64) -> bool {
+    fn holds<T: Ord + Copy>(self, value: T, other: T) -> bool {
         match self {
-            Self::Less => number < other,
-            Self::Equal => number == other,
-            Self::More => number > other,
+            Self::Less => value < other,
+            Self::AtMost => value <= other,
+            Self::Equal => value == other,
+            Self::AtLeast => value >= other,
+            Self::More => value > other,
         }
     }
 }
@@ -81,7 +91,9 @@ impl fmt::Display for Relation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Less => "<",
+            Self::AtMost => "<=",
             Self::Equal => "=",
+            Self::AtLeast => ">=",
             Self::More => ">",
         })
     }
@@ -140,6 +152,16 @@ impl Query {
         self.terms.iter().any(|term| matches!(term.test, Test::Key(_)))
     }
 
+    /// Whether the query has a term about the time of an answer.
+    pub(crate) fn has_answer_term(&self) -> bool {
+        self.terms.iter().any(|term| matches!(term.test, Test::Answer(..)))
+    }
+
+    /// Whether it is a breakpoint that stops only once.
+    pub fn is_once(&self) -> bool {
+        self.terms.iter().any(|term| term.test == Test::Once)
+    }
+
     /// Whether a term asks for the event with this name.
     pub fn names_event(&self, name: &str) -> bool {
         let is_named =
@@ -194,6 +216,9 @@ fn split_negation(word: &str) -> Option<(bool, &str)> {
 
 impl Test {
     fn parse(word: &str) -> Result<Self, String> {
+        if word.eq_ignore_ascii_case("once") {
+            return Ok(Self::Once);
+        }
         let at = word.find([':', '=', '>', '<']).filter(|at| *at > 0);
         let Some(at) = at else { return Ok(Self::Word(word.to_lowercase())) };
         let (name, value) = (word[..at].to_lowercase(), &word[at + 1..]);
@@ -205,11 +230,11 @@ impl Test {
         if value.is_empty() {
             return Err(format!("{} needs a value", quoted(word)));
         }
+        if name == "answer" {
+            return Self::parse_answer(relation, value);
+        }
         if relation != Relation::Equal && !["component", "seq"].contains(&name.as_str()) {
-            return Err(format!(
-                "{} is not a number; > and < compare component or seq",
-                quoted(name)
-            ));
+            return Err(format!("{} is not a number; {COMPARABLE}", quoted(name)));
         }
         let lower = value.to_lowercase();
         let number = |unit: &str| {
@@ -221,10 +246,7 @@ impl Test {
                 let lower = Named::Message.present(&lower).to_lowercase();
                 names(lower, "message kind", &MessageKind::ALL, MessageKind::name).map(Self::Kind)
             }
-            "event" => {
-                let lower = Named::Event.present(&lower).to_owned();
-                names(lower, "known event", &events(), |name| name).map(Self::Event)
-            }
+            "event" => Self::parse_event(Named::Event.present(&lower).to_owned()),
             "path" => names(lower, "path", &Path::ALL, Path::name).map(Self::Path),
             "phase" => names(lower, "phase", &Phase::ALL, Phase::name).map(Self::Phase),
             "key" => Ok(Self::Key(value.to_owned())),
@@ -246,6 +268,26 @@ impl Test {
         }
     }
 
+    fn parse_event(word: String) -> Result<Self, String> {
+        let of_trace = names(word.clone(), "known event", &events(), |name| name);
+        let of_screen =
+            screen_words::events(&word).map(|own| Names { word, matches: own.to_vec() });
+        of_trace.or_else(|error| of_screen.ok_or(error)).map(Self::Event)
+    }
+
+    /// Parses what follows `answer` and its first sign.
+    fn parse_answer(relation: Relation, value: &str) -> Result<Self, String> {
+        let (relation, time) = match (relation, value.strip_prefix('=')) {
+            (Relation::More, Some(time)) => (Relation::AtLeast, time),
+            (Relation::Less, Some(time)) => (Relation::AtMost, time),
+            (Relation::Equal, _) => return Err("answer needs > or <, as in answer>1s".to_owned()),
+            _ => (relation, value),
+        };
+        let time = humantime::parse_duration(time)
+            .map_err(|_| format!("{} is not a time with a unit, as in answer>1s", quoted(time)))?;
+        Ok(Self::Answer(relation, time))
+    }
+
     fn holds(&self, fields: &EventFields, text: &impl Fn() -> String) -> bool {
         match self {
             Self::Kind(names) => fields.kinds.iter().any(|own| names.matches.contains(own)),
@@ -265,7 +307,13 @@ impl Test {
             Self::Sequence(relation, seq) => {
                 fields.seqs.iter().any(|own| relation.holds(*own, *seq))
             }
-            Self::Word(word) => text().to_lowercase().contains(word),
+            Self::Answer(relation, time) => {
+                fields.waits.iter().any(|own| relation.holds(*own, *time))
+            }
+            Self::Once => true,
+            Self::Word(word) => {
+                screen_words::describes(word, fields) || text().to_lowercase().contains(word)
+            }
         }
     }
 }
@@ -333,6 +381,8 @@ impl fmt::Display for Test {
             Self::Since(entry) => write!(f, "since=#{entry}"),
             Self::Component(relation, size) => write!(f, "component{relation}{size}"),
             Self::Sequence(relation, seq) => write!(f, "seq{relation}{seq}"),
+            Self::Answer(relation, time) => write!(f, "answer{relation}{}", time_word(*time)),
+            Self::Once => f.write_str("once"),
             Self::Word(word) => f.write_str(word),
         }
     }
@@ -353,6 +403,8 @@ pub fn words() -> Vec<String> {
     let all = kinds.chain(events()).chain(paths).chain(phases);
     all.map(str::to_lowercase).collect()
 }
+
+const COMPARABLE: &str = "> and < compare answer, component or seq";
 
 #[cfg(test)]
 mod tests {
@@ -378,6 +430,10 @@ mod tests {
             "since=#40",
             "component>1",
             "seq<3",
+            "answer>1s",
+            "answer>=250ms",
+            "event=lost",
+            "once",
             "word",
         ] {
             assert_eq!(term_of(term).map(|query| query.to_string()), Ok(term.to_owned()));
@@ -392,7 +448,9 @@ mod tests {
             ("path=medium", "\"medium\" is not a path; use fast, slow, recovery"),
             ("colour=red", "\"colour\" is not a search term; "),
             ("key=", "\"key=\" needs a value"),
-            ("key>1", "\"key\" is not a number; > and < compare component or seq"),
+            ("key>1", "\"key\" is not a number; > and < compare answer, component or seq"),
+            ("answer=1s", "answer needs > or <"),
+            ("answer>1", "\"1\" is not a time with a unit"),
             ("component>x", "\"x\" is not a number of instances"),
             ("!", "enter something to search for"),
         ] {

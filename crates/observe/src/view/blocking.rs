@@ -9,6 +9,14 @@ use epaxos_protocol::terms::command::Key;
 use epaxos_protocol::terms::id::{InstanceId, REPLICAS_MAX};
 use epaxos_protocol::terms::instance::Phase;
 
+/// How a replica has found out that one instance needs the decision of another.
+pub(super) struct Discoveries {
+    /// The instances between them, each with the step of its commit, which is after that of the first.
+    pub way: Vec<(InstanceId, EntryId)>,
+    /// The instance whose `deps` cover the other one.
+    pub namer: InstanceId,
+}
+
 impl ReplicaView {
     /// Returns an uncommitted instance that a committed one waits for.
     pub fn waits_for(&self, id: InstanceId) -> Option<InstanceId> {
@@ -53,12 +61,8 @@ impl ReplicaView {
     }
 
     /// Returns the instances whose decisions have, one after the other, shown that `own` needs the decision of `last`.
-    /// Each comes with the step of its commit, which is after that of `own`. `None` if the view no longer shows a way.
-    pub(crate) fn discoveries(
-        &self,
-        own: InstanceId,
-        last: InstanceId,
-    ) -> Option<Vec<(InstanceId, EntryId)>> {
+    /// `None` if the view no longer shows a way.
+    pub(super) fn discoveries(&self, own: InstanceId, last: InstanceId) -> Option<Discoveries> {
         let start = self.instance(own)?.committed_in?;
         let mut candidates = self.waiting_with(own, start)?;
         candidates.remove(&own);
@@ -76,7 +80,7 @@ impl ReplicaView {
                     .map(|id| Some((id, self.instance(id)?.committed_in?)))
                     .collect::<Option<_>>()?;
                 way.reverse();
-                return Some(way);
+                return Some(Discoveries { way, namer: id });
             }
             for (next, state) in unreached.take_dependencies_of(known) {
                 let commit = state.committed_in?;

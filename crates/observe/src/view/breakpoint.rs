@@ -25,6 +25,13 @@ pub struct BreakpointHit {
     pub at: Query,
 }
 
+impl BreakpointHit {
+    /// Whether a breakpoint ends with this match.
+    pub fn spends(&self, breakpoint: &Query) -> bool {
+        *breakpoint == self.at && breakpoint.is_once()
+    }
+}
+
 impl fmt::Display for BreakpointHit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "break {} at #{}", self.at, self.entry)
@@ -33,7 +40,9 @@ impl fmt::Display for BreakpointHit {
 
 /// Returns the breakpoints that replicas can check, for a log with `len` entries.
 pub fn for_replicas(breakpoints: &[Query], len: EntryId) -> Vec<Query> {
-    breakpoints.iter().filter_map(|at| at.without_entries(len)).collect()
+    // Only the view has the user's clock.
+    let untimed = breakpoints.iter().filter(|at| !at.has_answer_term());
+    untimed.filter_map(|at| at.without_entries(len)).collect()
 }
 
 /// Whether a step matches one of these breakpoints, as far as its replica can decide.

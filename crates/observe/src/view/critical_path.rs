@@ -3,8 +3,11 @@
 //! The client's replica proposes the command, and waits for the decision on its instance. That decision names
 //! dependencies, whose decisions name further ones. The path follows the decisions that have led to the last one, so it
 //! leaves out all that the replica has waited for in parallel, and got sooner.
+//!
+//! A fault may have delayed a dependency before the command began to wait for it. Without that fault, the decision
+//! would have come so much sooner. So the wait for a dependency counts as its faults first, and only the rest as a
+//! conflict.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,15 +16,17 @@ use crate::events::cluster_event::Effect;
 use crate::events::log::{Entry, EntryId};
 use crate::metrics::series::{Request, RequestEnd};
 use crate::view::View;
-use crate::view::wait::{WaitCause, WaitPart};
+use crate::view::interference::namesake;
+use crate::view::wait::{Blocker, Root, Tie, WaitCause, WaitPart};
 use crate::view::wait_cause::{Awaited, PRESENT};
 use epaxos_protocol::event::{Event, HeldFor};
+use epaxos_protocol::terms::command::Payload;
 use epaxos_protocol::terms::id::InstanceId;
 
 impl View {
     /// Returns the parts of a client's wait in order. They add up to the wait. Empty if that is unknown.
     pub fn critical_path(&self, request: &Request) -> Arc<[WaitPart]> {
-        if let Some(kept) = self.kept_paths.get(&request.key()) {
+        if let Some(kept) = self.kept_paths.get(request) {
             return kept.clone();
         }
         let Some(wait) = request.wait(self.series.present()) else { return Arc::default() };
@@ -29,7 +34,7 @@ impl View {
         let mut path =
             PathBuilder { view: self, request, reached: request.first_step, parts: vec![] };
         if path.add_all(end).is_none() {
-            path.add(end, None, WaitCause::Unknown);
+            path.add(end, WaitCause::Unknown);
         }
         path.finish(wait).into()
     }
@@ -72,19 +77,13 @@ impl View {
         })
     }
 
-    /// Now and then, keeps the path of one more of the slowest requests. The limit bounds the cost of a step.
-    pub(super) fn keep_paths(&mut self) {
-        if !self.log.len().is_multiple_of(KEEP_EVERY) {
-            return;
-        }
-        let mut slowest = self.series.slowest_requests();
-        let Some(new) = slowest.find(|request| !self.kept_paths.contains_key(&request.key()))
-        else {
-            return;
+    /// Returns the time of the steps that the log still has.
+    pub(super) fn time_of(&self, steps: Range<EntryId>) -> Duration {
+        let time = |step: EntryId| match self.log.get(step.max(self.log.truncated())) {
+            Some(entry) => entry.time,
+            None => self.series.present(),
         };
-        self.kept_paths.insert(new.key(), self.critical_path(new));
-        let wanted: BTreeSet<_> = self.series.slowest_requests().map(Request::key).collect();
-        self.kept_paths.retain(|key, _| wanted.contains(key));
+        time(steps.end).saturating_sub(time(steps.start))
     }
 }
 
@@ -102,7 +101,7 @@ impl PathBuilder<'_> {
         let replica = self.view.replica(self.request.at);
         let held = replica.held_back.get(&self.request.command.request).filter(|_| end == PRESENT);
         let Some((own, proposed)) = self.request.instance.filter(|_| held.is_none()) else {
-            self.add(end, None, held.and_then(hold_cause).or_else(|| self.hold_at_arrival())?);
+            self.add(end, held.and_then(hold_cause).or_else(|| self.hold_at_arrival())?);
             return Some(());
         };
         // The instance may be truncated, or its name be that of a later epoch.
@@ -111,7 +110,7 @@ impl PathBuilder<'_> {
             replica.instance(own).filter(|_| first_step.is_none_or(|it| *it <= proposed))?;
         self.add_earlier_attempts(own, proposed);
         let committed = known.committed_in.filter(|step| *step <= end).unwrap_or(end);
-        self.add_wait(own, false, committed);
+        self.add_wait(own, committed);
         if committed == end {
             return Some(());
         }
@@ -119,16 +118,20 @@ impl PathBuilder<'_> {
             None => replica.waits_for(own)?,
             Some(end) => decided_in(self.view.log.get(end.step).filter(|_| end.is_answered)?)?,
         };
+        let mut namer = own;
         if let Some(discoveries) = replica.discoveries(own, last) {
-            for (id, step) in discoveries.into_iter().filter(|(_, step)| *step <= end) {
-                self.add_wait(id, true, step);
+            for (id, step) in discoveries.way.into_iter().filter(|(_, step)| *step <= end) {
+                self.add_dependency(id, &self.blocker(id, own, Tie::Chain), step);
             }
+            namer = discoveries.namer;
         } else {
             // The replica cannot have waited for an instance before it was proposed.
-            let steps = self.view.replica(last.replica).history.get(last);
-            self.add(*steps?.first()?, None, WaitCause::Unknown);
+            self.add(self.proposal_of(last)?, WaitCause::Unknown);
         }
-        self.add_wait(last, true, end);
+        let payloads = self.payload(namer).zip(self.payload(last));
+        let is_named = payloads.is_some_and(|(namer, last)| namer.interferes_with(last));
+        let tie = if is_named { Tie::Chain } else { Tie::Prefix };
+        self.add_dependency(last, &self.blocker(last, own, tie), end);
         Some(())
     }
 
@@ -144,48 +147,99 @@ impl PathBuilder<'_> {
         let earlier = replaced.and_then(|noop| Some((noop, *history.get(noop)?.first()?)));
         if let Some((noop, since)) = earlier.filter(|(_, since)| *since < proposed) {
             self.add_earlier_attempts(noop, since);
-            return self.add_wait(noop, false, proposed);
+            return self.add_wait(noop, proposed);
         }
         let starts_epoch = proposal.is_some_and(|entry| entry.changes().next().is_some());
         let cause = if starts_epoch { Some(WaitCause::Change) } else { self.hold_at_arrival() };
-        self.add(proposed, None, cause.unwrap_or(WaitCause::Unknown));
+        // The decision that has ended the hold may have been late itself.
+        if cause == Some(WaitCause::HeldBack)
+            && let Some(awaited) = proposal.and_then(|entry| decided_in(entry))
+            && let Some(since) = self.proposal_of(awaited)
+        {
+            self.add(since, WaitCause::HeldBack);
+            self.add_dependency(awaited, &self.blocker(awaited, id, Tie::Chain), proposed);
+        }
+        self.add(proposed, cause.unwrap_or(WaitCause::Unknown));
     }
 
     fn hold_at_arrival(&self) -> Option<WaitCause> {
         self.view.log.get(self.request.first_step)?.events().find_map(hold_cause)
     }
 
-    /// Adds the wait for a decision, up to the step `end`.
-    fn add_wait(&mut self, id: InstanceId, is_dependency: bool, end: EntryId) {
-        let awaited = Awaited { view: self.view, at: self.request.at, id };
-        for (end, cause) in awaited.periods(self.reached..end) {
-            self.add(end, Some((id, is_dependency)), cause);
+    fn proposal_of(&self, id: InstanceId) -> Option<EntryId> {
+        self.view.replicas.get(id.replica.index())?.history.get(id)?.first().copied()
+    }
+
+    /// Returns the commands of an instance, unless they are unknown or it is a no-op.
+    fn payload(&self, id: InstanceId) -> Option<&Payload> {
+        self.view.payload(id).filter(|payload| **payload != Payload::Noop)
+    }
+
+    /// Describes an instance that `own` waits for. It has the tie `otherwise` if the two do not interfere.
+    fn blocker(&self, id: InstanceId, own: InstanceId, otherwise: Tie) -> Blocker {
+        let Some(payload) = self.payload(id) else { return Blocker { operation: None, tie: None } };
+        let own = self.payload(own);
+        let is_conflict = own.is_some_and(|own| own.interferes_with(payload));
+        let operation = namesake(payload, own).map(|command| &command.operation);
+        Blocker {
+            operation: operation.filter(|operation| operation.size() <= KEPT_BYTES_MAX).cloned(),
+            tie: Some(if is_conflict { Tie::Conflict } else { otherwise }),
         }
     }
 
-    fn add(&mut self, end: EntryId, awaited: Option<(InstanceId, bool)>, cause: WaitCause) {
+    fn awaited(&self, id: InstanceId) -> Awaited<'_> {
+        Awaited { view: self.view, at: self.request.at, id }
+    }
+
+    /// Adds the wait for the decision on an instance of the command, up to the step `end`.
+    fn add_wait(&mut self, id: InstanceId, end: EntryId) {
+        if end > self.reached {
+            let parts = self.awaited(id).parts(self.reached..end);
+            self.parts.extend(parts);
+            self.reached = end;
+        }
+    }
+
+    /// Adds the wait for the decision on another instance, up to the step `end`.
+    fn add_dependency(&mut self, id: InstanceId, blocker: &Blocker, end: EntryId) {
         if end <= self.reached {
             return;
         }
-        let part = WaitPart {
-            took: self.duration(self.reached..end),
-            awaited: awaited.map(|(id, _)| id),
-            is_dependency: awaited.is_some_and(|(_, is_dependency)| is_dependency),
-            more: 0,
-            cause,
-            end: (end != PRESENT).then_some(end),
-        };
+        let start = self.proposal_of(id).map_or(self.reached, |step| step.min(self.reached));
+        let mut parts = self.awaited(id).parts(start..end);
+        // The command has waited only for the end of the instance's life.
+        let mut surplus = self.view.time_of(start..self.reached);
+        for is_fault in [false, true] {
+            for part in parts.iter_mut().filter(|part| part.root.is_fault() == is_fault) {
+                let cut = part.took.min(surplus);
+                part.took -= cut;
+                surplus -= cut;
+            }
+        }
+        self.parts.extend(parts.into_iter().map(|part| WaitPart {
+            blocker: Some(blocker.clone()),
+            root: if part.root == Root::RoundTrip { Root::Conflict } else { part.root },
+            ..part
+        }));
         self.reached = end;
-        self.parts.push(part);
     }
 
-    /// Returns the time of the steps that the log still has.
-    fn duration(&self, steps: Range<EntryId>) -> Duration {
-        let time = |step: EntryId| match self.view.log.get(step.max(self.view.log.truncated())) {
-            Some(entry) => entry.time,
-            None => self.view.series.present(),
+    /// Adds a part in which the command has no instance, or which is unknown.
+    fn add(&mut self, end: EntryId, cause: WaitCause) {
+        if end <= self.reached {
+            return;
+        }
+        let root = match cause {
+            WaitCause::HeldBack => Root::Conflict,
+            WaitCause::Change => Root::Change,
+            _ => Root::Unknown,
         };
-        time(steps.end).saturating_sub(time(steps.start))
+        self.parts.push(WaitPart {
+            took: self.view.time_of(self.reached..end),
+            end: (end != PRESENT).then_some(end),
+            ..WaitPart::of(cause, root)
+        });
+        self.reached = end;
     }
 
     /// Puts the time without steps in front, and joins parts that say the same.
@@ -193,22 +247,19 @@ impl PathBuilder<'_> {
         let seen: Duration = self.parts.iter().map(|part| part.took).sum();
         let unseen = WaitPart {
             took: wait.saturating_sub(seen),
-            awaited: None,
-            is_dependency: false,
-            more: 0,
-            cause: WaitCause::Unknown,
-            end: None,
+            ..WaitPart::of(WaitCause::Unknown, Root::Unknown)
         };
-        let last = self.parts.last().copied();
+        let last = self.parts.last().cloned();
         let mut joined: Vec<WaitPart> = Vec::new();
         for part in std::iter::once(unseen).chain(self.parts) {
             // The last part says what the client waits for now, even if no time has passed.
-            let is_lasting = Some(part) == last && part.end.is_none();
+            let is_lasting = part.end.is_none() && Some(&part) == last.as_ref();
             if part.took.is_zero() && !is_lasting {
                 continue;
             }
-            if !joined.last_mut().is_some_and(|before| join(before, part)) {
-                joined.push(part);
+            match joined.last_mut().filter(|before| continues(before, &part)) {
+                Some(before) => join(before, part),
+                None => joined.push(part),
             }
         }
         // In a pause, a request takes no time at all.
@@ -219,22 +270,26 @@ impl PathBuilder<'_> {
     }
 }
 
-/// Extends a part by the next one, if both have one cause. Returns whether it did.
-fn join(before: &mut WaitPart, next: WaitPart) -> bool {
+/// Whether two neighbouring parts have one cause.
+fn continues(before: &WaitPart, next: &WaitPart) -> bool {
     let travels = |part: &WaitPart| matches!(part.cause, WaitCause::Travel(_));
-    let is_same = before.awaited == next.awaited;
-    let is_usual = travels(before) && travels(&next);
-    let continues = (is_same && (is_usual || before.cause == next.cause))
-        || (is_usual && before.is_dependency && next.is_dependency);
-    if continues {
-        *before = WaitPart {
-            took: before.took + next.took,
-            more: before.more + usize::from(!is_same),
-            cause: if next.took > before.took { next.cause } else { before.cause },
-            ..next
-        };
-    }
-    continues
+    let is_usual = travels(before) && travels(next);
+    let is_same = before.awaited == next.awaited && (is_usual || before.cause == next.cause);
+    let are_conflicts = is_usual
+        && before.root == Root::Conflict
+        && before.blocker.is_some()
+        && next.blocker.is_some();
+    before.root == next.root && (is_same || are_conflicts)
+}
+
+fn join(before: &mut WaitPart, next: WaitPart) {
+    *before = WaitPart {
+        took: before.took + next.took,
+        more: before.more + usize::from(before.awaited != next.awaited),
+        cause: if next.took > before.took { next.cause } else { before.cause },
+        repair: next.repair.or(before.repair),
+        ..next
+    };
 }
 
 fn hold_cause(event: &Event) -> Option<WaitCause> {
@@ -253,5 +308,5 @@ fn decided_in(entry: &Entry) -> Option<InstanceId> {
     })
 }
 
-/// The distance of the steps at which a path is kept.
-const KEEP_EVERY: u64 = 128;
+/// A path outlasts the log, so it must not keep large values in memory.
+const KEPT_BYTES_MAX: usize = 1_024;

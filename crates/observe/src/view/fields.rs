@@ -2,7 +2,7 @@
 //! of a cluster contains.
 
 use crate::events::cluster_event::Effect;
-use crate::events::log::Entry;
+use crate::events::log::{Entry, EntryId};
 use crate::events::trace::{TraceLine, TracePart};
 use crate::metrics::series::Request;
 use crate::network::fields::EventFields;
@@ -20,8 +20,9 @@ impl<'a> EventFields<'a> {
             TracePart::Input(input) => fields.add_input(input),
             TracePart::Effect(Effect::Send(envelope)) => fields.add_message(envelope, envelope.to),
             TracePart::Effect(Effect::Event(event)) => fields.add_event(event),
-            TracePart::Effect(Effect::Reply(reply)) => fields.commands.push(&reply.command),
+            TracePart::Effect(Effect::Reply(reply)) => fields.add_reply(reply),
         }
+        fields.use_clock_of_user(line.entry.id, view);
         fields.add_payloads(|id| view.payload(id));
         fields
     }
@@ -40,9 +41,17 @@ impl<'a> EventFields<'a> {
         fields
     }
 
+    /// Converts the waits that a replica has measured in a step to those that the screen shows.
+    pub(super) fn use_clock_of_user(&mut self, step: EntryId, view: &View) {
+        for wait in &mut self.waits {
+            *wait = view.conditions_at(step).unwrap_or(&view.conditions).slow.in_real_time(*wait);
+        }
+    }
+
     /// Returns the fields of a client's request.
-    pub fn of_request(request: &'a Request) -> Self {
+    pub fn of_request(request: &'a Request, view: &View) -> Self {
         Self {
+            waits: Vec::from_iter(request.wait(view.series.present())),
             instances: request.instance.iter().map(|(id, _)| *id).collect(),
             paths: request.commit.iter().map(|(_, path)| *path).collect(),
             replicas: vec![request.at],

@@ -1,6 +1,7 @@
 //! The network conditions at earlier log entries.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use crate::causality::EntryId;
 use crate::network::conditions::NetworkConditions;
@@ -29,6 +30,13 @@ impl PastConditions {
         {
             self.known_from = until;
         }
+    }
+
+    /// Returns the entries of a period from which other conditions applied.
+    pub(crate) fn changes_in(&self, period: &Range<EntryId>) -> impl Iterator<Item = EntryId> {
+        let [first, end] = [period.start, period.end]
+            .map(|entry| self.replaced.partition_point(|(until, _)| *until < entry));
+        self.replaced.range(first..end.max(first)).map(|(until, _)| *until)
     }
 
     /// Returns the conditions at an entry, if they have changed since. `present` are the conditions

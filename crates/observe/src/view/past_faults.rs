@@ -73,6 +73,13 @@ impl PastFaults {
         }
     }
 
+    /// Returns the entries of a period from which other replicas were unavailable.
+    pub(crate) fn changes_in(&self, period: &Range<EntryId>) -> impl Iterator<Item = EntryId> {
+        let [first, end] = [period.start, period.end]
+            .map(|entry| self.outages.partition_point(|(since, _)| *since < entry));
+        self.outages.range(first..end.max(first)).map(|(since, _)| *since)
+    }
+
     pub(crate) fn unavailable_at(&self, entry: EntryId) -> ReplicaSet {
         let changes = self.outages.partition_point(|(since, _)| *since <= entry);
         changes.checked_sub(1).map(|last| self.outages[last].1).unwrap_or_default()

@@ -82,7 +82,7 @@ impl<'a> Awaited<'a> {
         let recovery = self.recovery(undecided.end);
         let proposer = recovery.map_or(self.id.replica, |(ballot, _)| ballot.replica);
         // A timer that fires while the deciding messages travel delays nothing.
-        let last_start = self.origin(undecided.end).map_or(undecided.end, |origin| origin.id);
+        let last_start = self.chain(undecided.end).last().map_or(undecided.end, |origin| origin.id);
         let begins_round = |entry: &&Entry| {
             let is_timer = |event: &Event| {
                 matches!(event, Event::TimerFired(_) | Event::Recovering { .. })
@@ -111,7 +111,7 @@ impl<'a> Awaited<'a> {
     }
 
     /// Returns the highest ballot in which a recovery began up to a step, and the step of its beginning.
-    fn recovery(self, until: EntryId) -> Option<(Ballot, EntryId)> {
+    pub(super) fn recovery(self, until: EntryId) -> Option<(Ballot, EntryId)> {
         let entries = self.replicas().flat_map(|at| self.entries(at));
         let begun = entries.filter(|entry| entry.id <= until).flat_map(|entry| {
             entry.events().filter_map(move |event| match event {
@@ -125,18 +125,18 @@ impl<'a> Awaited<'a> {
     }
 
     /// Follows the messages about the instance back from a step, to the one that no such message has caused.
-    fn origin(self, step: EntryId) -> Option<&'a Entry> {
+    pub(super) fn chain(self, step: EntryId) -> impl Iterator<Item = &'a Entry> {
         let log = &self.view.log;
-        let chain = std::iter::successors(log.get(step), |entry| {
+        let chain = std::iter::successors(log.get(step), move |entry| {
             log.get(entry.cause.filter(|_| entry.step.input.instance() == Some(self.id))?)
         });
-        chain.last().map(|entry| &**entry)
+        chain.map(|entry| &**entry)
     }
 
     /// Returns the fault of replicas or links that keeps the instance undecided.
     fn lasting_cause(self, period: &Range<EntryId>) -> Option<WaitCause> {
         let leader = self.id.replica;
-        let holds = |test: &dyn Fn(EntryId) -> bool| samples(period).into_iter().any(test);
+        let holds = |test: &dyn Fn(EntryId) -> bool| self.samples(period).into_iter().any(test);
         if holds(&|step| self.lacks_majority(self.at, step)) {
             Some(WaitCause::NoMajority(self.at))
         } else if holds(&|step| !self.is_available(leader, step)) {
@@ -158,7 +158,12 @@ impl<'a> Awaited<'a> {
         if round.end != PRESENT {
             let entries = self.replicas().flat_map(|at| self.entries(at));
             let sent = entries.filter(|entry| round.contains(&entry.id)).flat_map(Entry::sent);
-            let held = self.held_during(&round, sent.filter(|it| serves_decision(it)));
+            // A rule that has held a message is not to blame for its loss.
+            let is_lost = |sent: &Envelope| {
+                self.losses().any(|(entry, lost)| lost.id == sent.id && round.contains(&entry.id))
+            };
+            let awaited = sent.filter(|sent| serves_decision(sent) && !is_lost(sent));
+            let held = self.held_during(&round, awaited);
             return held.or(recovery).or_else(|| has_failed.then(missing));
         }
         let matters = |it: &Envelope| serves_decision(it) && self.is_available(it.to, PRESENT);
@@ -190,7 +195,7 @@ impl<'a> Awaited<'a> {
         decision: EntryId,
         period: &Range<EntryId>,
     ) -> WaitCause {
-        if samples(period).into_iter().any(|step| self.lacks_majority(self.at, step)) {
+        if self.samples(period).into_iter().any(|step| self.lacks_majority(self.at, step)) {
             return WaitCause::NoMajority(self.at);
         }
         let is_commit =
@@ -245,11 +250,23 @@ impl<'a> Awaited<'a> {
         sent: impl Iterator<Item = &'a Envelope>,
     ) -> Option<WaitCause> {
         let is_held = |sent: &&Envelope| {
-            let conditions = samples(period).into_iter().filter_map(|step| self.conditions(step));
+            let conditions =
+                self.samples(period).into_iter().filter_map(|step| self.conditions(step));
             conditions.flat_map(|it| &it.holds).any(|rule| rule.matches(sent))
         };
         let held = sent.filter(|sent| sent.message.instance() == self.id).find(is_held)?;
         Some(WaitCause::HoldRule(held.message.kind()))
+    }
+
+    /// Returns the steps at which to look for a lasting fault. It may have begun and ended within the period. Of a
+    /// period that lasts, only the present counts.
+    pub(super) fn samples(self, period: &Range<EntryId>) -> Vec<EntryId> {
+        if period.end == PRESENT {
+            return vec![PRESENT];
+        }
+        let outages = self.view.past_faults.changes_in(period).take(CHANGES_SAMPLED);
+        let conditions = self.view.past_conditions.changes_in(period).take(CHANGES_SAMPLED);
+        [period.start].into_iter().chain(outages).chain(conditions).collect()
     }
 
     fn lacks_majority(self, from: ReplicaId, step: EntryId) -> bool {
@@ -261,12 +278,12 @@ impl<'a> Awaited<'a> {
         self.replicas().filter(answers).count() + 1 < self.view.quorums_at(self.at).slow()
     }
 
-    fn is_available(self, id: ReplicaId, step: EntryId) -> bool {
+    pub(super) fn is_available(self, id: ReplicaId, step: EntryId) -> bool {
         self.view.replicas.get(id.index()).is_some_and(|it| it.is_in(self.epoch()))
             && !self.view.past_faults.unavailable_at(step).contains(id)
     }
 
-    fn conditions(self, step: EntryId) -> Option<&'a NetworkConditions> {
+    pub(super) fn conditions(self, step: EntryId) -> Option<&'a NetworkConditions> {
         self.view.conditions_at(step)
     }
 
@@ -276,31 +293,25 @@ impl<'a> Awaited<'a> {
     }
 
     /// Returns the steps in which a replica has reported on the instance.
-    fn entries(self, at: ReplicaId) -> impl Iterator<Item = &'a Entry> {
+    pub(super) fn entries(self, at: ReplicaId) -> impl Iterator<Item = &'a Entry> {
         let history = self.view.replicas.get(at.index()).and_then(|it| it.history.get(self.id));
         history.into_iter().flatten().filter_map(move |step| Some(&**self.view.log.get(*step)?))
     }
 
-    fn replicas(self) -> impl Iterator<Item = ReplicaId> {
+    pub(super) fn replicas(self) -> impl Iterator<Item = ReplicaId> {
         self.view.replicas_in(self.epoch())
     }
 
-    fn epoch(self) -> u64 {
+    pub(super) fn epoch(self) -> u64 {
         self.view.replica(self.at).membership.number()
     }
 }
 
 /// Whether a message helps to decide its instance. Those of catching up name an instance too.
-fn serves_decision(envelope: &Envelope) -> bool {
+pub(super) fn serves_decision(envelope: &Envelope) -> bool {
     use MessageKind::{Executed, Fetch, FetchSnapshot, SnapshotPart, Truncated};
     !matches!(envelope.message.kind(), Executed | Fetch | Truncated | FetchSnapshot | SnapshotPart)
 }
 
-/// Returns the steps at which to look for a lasting fault. It may have begun or ended within the period. Of a period
-/// that lasts, only the present counts.
-fn samples(period: &Range<EntryId>) -> [EntryId; 2] {
-    match period.end {
-        PRESENT => [PRESENT; 2],
-        end => [period.start, end.saturating_sub(1).max(period.start)],
-    }
-}
+/// The most changes of each kind within a period that are looked at.
+const CHANGES_SAMPLED: usize = 16;

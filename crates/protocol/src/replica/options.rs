@@ -181,7 +181,7 @@ impl Options {
     }
 
     /// Returns whether the replica measures round-trip times, and adapts its timeouts to them.
-    pub(crate) fn measures_round_trips(&self) -> bool {
+    pub fn measures_round_trips(&self) -> bool {
         self.adaptive_timeouts || self.quorum_order == QuorumOrder::Nearest
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Text has the terminal's own colour, or one of the 240 fixed colours of a terminal. The 16 named
 //! colours and dimmed text differ between terminals, so no theme could promise their contrast. The
-//! background stays that of the terminal, except behind a component and within a stacked bar: a selection
+//! background stays that of the terminal, except behind a component: a selection
 //! has reversed colours and a mark. No information needs colour, and each colour has one meaning.
 
 use ratatui::style::{Color, Modifier, Style};
@@ -150,6 +150,11 @@ impl Theme {
         self.color(ORANGE_OR_INDIGO)
     }
 
+    /// The slowest requests, and the percentile that stands for them.
+    pub(crate) fn tail(self) -> Style {
+        self.color(ORANGE)
+    }
+
     /// An error or a failure.
     pub fn bad(self) -> Style {
         self.color(RED).add_modifier(Modifier::BOLD)
@@ -197,6 +202,7 @@ struct Hue {
 const RED: Hue = Hue { dark: 210, light: 160, bright: 210 };
 /// An orange that is dark enough for a light background would look like an error.
 const ORANGE_OR_INDIGO: Hue = Hue { dark: 215, light: 55, bright: 215 };
+const ORANGE: Hue = Hue { dark: 215, light: 130, bright: 215 };
 const YELLOW: Hue = Hue { dark: 221, light: 94, bright: 227 };
 const GREEN: Hue = Hue { dark: 78, light: 22, bright: 120 };
 const CYAN: Hue = Hue { dark: 80, light: 23, bright: 123 };

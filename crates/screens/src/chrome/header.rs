@@ -24,7 +24,6 @@ use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
 use crate::widgets::prose::{Block, BlockKind, Piece};
 use epaxos_core::script::topology;
-use epaxos_core::script::words::delay_word;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_observe::metrics::counters::Counters;
 use epaxos_observe::network::filter::Filter;
@@ -402,8 +401,7 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
     faults.extend(cuts(cx));
     faults.extend(share(&conditions.loss, "lost").map(bad));
     faults.extend(share(&conditions.duplicates, "duplicated").map(notable));
-    let late =
-        |(rule, delay): &(Filter, Delay)| format!("{} {} late", name(rule), delay_word(*delay));
+    let late = |(rule, delay): &(Filter, Delay)| format!("{} {delay} late", name(rule));
     let delays: Vec<String> = conditions.delays.iter().map(late).collect();
     if !delays.is_empty() {
         faults.push(notable(delays.join(", ")));
@@ -411,7 +409,7 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
     let late = match (conditions.link_delays.all(), conditions.link_delays.exceptions().count()) {
         (all, 0) if all.is_none() => None,
         (all, own) if all.is_none() => Some(format!("{} late", links(own))),
-        (all, _) => Some(format!("{} late", delay_word(all))),
+        (all, _) => Some(format!("{all} late")),
     };
     faults.extend(late.map(notable));
     faults.extend(silences(cx).into_iter().map(|(silent, leaders)| {

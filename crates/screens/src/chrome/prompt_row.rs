@@ -11,7 +11,7 @@ use crate::cells::text;
 use crate::chrome::actions::{next_steps, of_selection};
 use crate::chrome::hints;
 use crate::command::action::ScreenAction;
-use crate::command::ids::Screen;
+use crate::command::ids::PaneId;
 use crate::command::offer::Offer;
 use crate::model::failed_test::shows_only_messages;
 use crate::screens::layout::has_key_bar;
@@ -147,7 +147,7 @@ fn hint(app: &App) -> (&'static str, String) {
     let cx = &app.monitor.context;
     let has_other_clients = cx.view().load.is_some() || cx.is_elsewhere();
     let has_requests = cx.view().series.request_count() > 0;
-    if app.screens.shown == Screen::Metrics && has_other_clients && has_requests {
+    if app.screens.focused(cx) == PaneId::Charts && has_other_clients && has_requests {
         return ("for the slowest requests, type", "clients".to_owned());
     }
     prompt_hints::hint(cx)

@@ -16,6 +16,7 @@ use epaxos_core::script::command::NetworkChange;
 use epaxos_core::script::command::ScriptCommand;
 use epaxos_core::script::command::StepCount;
 use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::run_change::RunChange;
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::pending_input::PendingInput;
 use epaxos_protocol::terms::id::{MessageId, ReplicaId};
@@ -89,6 +90,8 @@ pub enum PastAction {
     Rename(Option<String>, String),
     /// Change a step in a new branch with a name. Without a number, this is the selected step.
     WhatIf(Option<u64>, StepChange, Option<String>),
+    /// Repeat the run in a new branch with a name, and change a condition from this step on.
+    Experiment(u64, RunChange, Option<String>),
     /// The default of the first is the parent of the present branch.
     Compare(Option<String>, Option<String>),
 }

@@ -1,5 +1,7 @@
 //! Reads the arguments that need more than a line in the table.
 
+pub(crate) mod what_if;
+
 use crate::cells::theme::Theme;
 use crate::command::action::Action;
 use crate::command::action::CourseAction;
@@ -14,7 +16,6 @@ use crate::command::ids::{PaneId, Screen};
 use crate::command::row::Row;
 use crate::command::saving::Save;
 use epaxos_core::script::command::ScriptCommand;
-use epaxos_core::timeline::what_if::StepChange;
 use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_protocol::terms::command::Operation;
 
@@ -66,45 +67,6 @@ pub(crate) fn rename_branch(line: &mut Arguments) -> Read {
         Some(new) => PastAction::Rename(Some(first), new),
         None => PastAction::Rename(None, first),
     }))
-}
-
-/// A replica belongs to the cluster at the changed step, so the branch checks it.
-pub(crate) fn what_if(line: &mut Arguments) -> Read {
-    let words = line.words()?;
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    let (at, words) = match &words[..] {
-        [first, rest @ ..] if first.starts_with('#') => (Some(step(&first[1..])?), rest),
-        words => (None, words),
-    };
-    let (name, words) = match words {
-        [rest @ .., "as", name] => (Some((*name).to_owned()), rest),
-        words => (None, words),
-    };
-    let change = match words {
-        ["drop"] => StepChange::Drop,
-        ["deliver"] => StepChange::Deliver,
-        ["duplicate" | "dup"] => StepChange::Duplicate,
-        ["delay"] => StepChange::Delay,
-        ["swap"] => StepChange::Swap,
-        ["crash"] => StepChange::Crash(None),
-        ["crash", id] => StepChange::Crash(Some(id.parse()?)),
-        ["change", words @ ..] if !words.is_empty() => StepChange::Propose(operations(words)?),
-        ["add", words @ .., at] if !words.is_empty() && at.starts_with('@') => {
-            let operations = operations(words)?;
-            StepChange::Add(at[1..].parse()?, operations)
-        }
-        ["add", ..] => {
-            return Err("add needs operations and a replica: add \"put x 2\" @R1"
-                .to_owned()
-                .into());
-        }
-        _ => {
-            return Err(ArgumentError::Missing(
-                "one of drop, deliver, duplicate, delay, swap, crash, change and add",
-            ));
-        }
-    };
-    Ok(Action::Past(PastAction::WhatIf(at, change, name)))
 }
 
 pub(crate) fn screen(line: &mut Arguments) -> Read {

@@ -255,9 +255,17 @@ pub(crate) fn why(line: &BegunLine) -> Vec<String> {
 /// Offers the terms that describe an event.
 pub(crate) fn event(line: &BegunLine) -> Vec<String> {
     match line.term() {
-        None => {
-            words(["path=", "kind=", "from=", "to=", "key=", "instance=", "component>", "seq>"])
-        }
+        None => words([
+            "path=",
+            "kind=",
+            "from=",
+            "to=",
+            "key=",
+            "instance=",
+            "component>",
+            "seq>",
+            "answer>",
+        ]),
         Some("path") => prefixed("path=", Path::ALL),
         Some("key") => prefixed("key=", line.known.keys.iter().map(|key| text(key.as_bytes()))),
         Some(_) => conditions(line),
@@ -268,8 +276,11 @@ pub(crate) fn goal(line: &BegunLine) -> Vec<String> {
     [event(line), words(["violation", "noop", "phase(R0.0)=noop"])].concat()
 }
 
-pub(crate) fn what_if(_line: &BegunLine) -> Vec<String> {
-    words(["drop", "deliver", "duplicate", "delay", "swap", "crash", "change", "add"])
+pub(crate) fn what_if(line: &BegunLine) -> Vec<String> {
+    if line.given.last().is_some_and(|last| *last == "no") {
+        return words(["loss", "slow-link", "crash", "partition", "hold", "conflict"]);
+    }
+    words(["no", "loss", "drop", "deliver", "duplicate", "delay", "swap", "crash", "change", "add"])
 }
 
 pub(crate) fn filter(line: &BegunLine) -> Vec<String> {

@@ -216,12 +216,12 @@ const PAST: &[Row] = &[
         .tab(tab::branch),
     command(
         "what-if",
-        "[#N] drop|deliver|duplicate|delay|swap|crash [R]|change OP|add OP [@R] [as NAME]",
-        "Change one step in a new branch, repeat the later steps, and run to the end",
+        "[#N] loss P|delay TIME|no CAUSE|drop|deliver|duplicate|delay|swap|crash [R]|change OP|add OP [@R] [as NAME]",
+        "Repeat the run in a new branch, with a condition or one step changed",
     )
     .means(|| ScreenAction::DraftWhatIf.into())
     .keys(&[char('B')])
-    .reads("what-if #1 drop", readers::what_if)
+    .reads("what-if #1 drop", readers::what_if::read)
     .tab(tab::what_if),
     command(
         "compare",

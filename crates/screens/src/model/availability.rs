@@ -60,7 +60,9 @@ impl Context {
 fn check_place(cx: &Context, action: &Action) -> Result<(), String> {
     let is_playing = || cx.playback.is_on() || cx.has_real_time() && cx.player().is_playing();
     match action {
-        Action::Past(PastAction::Branch(_) | PastAction::WhatIf(..))
+        Action::Past(
+            PastAction::Branch(_) | PastAction::WhatIf(..) | PastAction::Experiment(..),
+        )
         | Action::Screen(ScreenAction::DraftWhatIf)
         | Action::Find(_)
         | Action::Until(_)
@@ -77,6 +79,9 @@ fn check_place(cx: &Context, action: &Action) -> Result<(), String> {
         // The cluster behind the lessons has a say too.
         Action::Reset if !cx.kind.is_course() => check_reset(cx),
         Action::Course(action) => check_in_course(cx, action),
+        Action::Past(PastAction::Experiment(_, change, _)) => {
+            change.replicas().into_iter().try_for_each(|replica| cx.view().check_replica(replica))
+        }
         // A script may name a replica that a later line adds. At a prompt, it is a mistake.
         Action::Cluster(ScriptCommand::Break(query)) => {
             query.replicas().try_for_each(|replica| cx.view().check_replica(replica))

@@ -5,14 +5,17 @@
 //! A cluster advances its commands in slices too, between which `pause` and `cancel` overtake them.
 
 pub(crate) mod actions;
+pub(crate) mod comparing;
 pub(crate) mod schedule_search;
 pub(crate) mod task;
 pub(crate) mod until;
 
 use crate::command::action::Action;
+use crate::model::jobs::comparing::Comparing;
 use crate::model::jobs::task::Task;
 use crate::model::jobs::task::Ticket;
 use crate::model::jobs::until::RunUntil;
+use epaxos_core::timeline::experiment::Experiment;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::tree::Seek;
@@ -31,6 +34,10 @@ pub(crate) enum Job {
     Seek(Box<Seek>, AfterSeek),
     /// Replays a branch with one change, as a new branch.
     WhatIf(Box<WhatIf>),
+    /// Repeats the proposals of a branch under a changed condition, as a new branch.
+    Experiment(Box<Experiment>),
+    /// Replays two branches, to compare them.
+    Compare(Box<Comparing>),
     /// Continues a branch until it is idle or reaches a goal.
     Advance(BranchAdvance),
     /// Waits until the live cluster reaches a goal.
@@ -136,7 +143,14 @@ impl Jobs {
 impl Job {
     /// Whether it replays steps, and ends when the user goes to another position.
     pub(crate) fn replays(&self) -> bool {
-        matches!(self, Self::Seek(..) | Self::WhatIf(_) | Self::Advance(_))
+        matches!(
+            self,
+            Self::Seek(..)
+                | Self::WhatIf(_)
+                | Self::Experiment(_)
+                | Self::Compare(_)
+                | Self::Advance(_)
+        )
     }
 
     /// Describes its progress in the displayed run.
@@ -148,6 +162,12 @@ impl Job {
             }
             Self::WhatIf(what_if) => {
                 format!("replaying with the change, next is #{}", what_if.next())
+            }
+            Self::Experiment(experiment) => {
+                format!("replaying with {}, {}% done", experiment.change(), experiment.percent())
+            }
+            Self::Compare(comparing) => {
+                format!("replaying to compare, {}% done", comparing.percent())
             }
             Self::Advance(advance) => {
                 format!("{}: {} so far", advance.title, counted(view.log.len(), "step"))
@@ -189,3 +209,6 @@ pub(crate) struct BranchAdvance {
     /// The position at which it ends, if it only shows recorded steps.
     pub last: Option<u64>,
 }
+
+/// The number of steps in one slice of a replay.
+pub(in crate::model) const STEPS_PER_SLICE: u64 = 1_000;

@@ -35,6 +35,9 @@ pub(in crate::model) fn follow_replay(cx: &mut Context, origin: Origin) {
     for report in replay.cluster.take_reports() {
         on_report(cx, origin, report);
     }
+    if let Some(replay) = cx.timeline.replay_mut() {
+        replay.follow_clock();
+    }
 }
 
 /// Returns the command that an output ends. Keeps a preview, and shows an output without a command.

@@ -9,7 +9,6 @@ pub(crate) mod submit;
 pub(super) mod unknown_outcome;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
 
 use crate::model::context::Severity;
 use crate::model::requests::addressees::Addressees;
@@ -53,8 +52,6 @@ pub struct PendingCommands {
 pub(crate) struct Pending {
     pub command: ScriptCommand,
     pub addressees: Addressees,
-    /// The time on the axis of the charts when it was sent.
-    pub sent_at: Duration,
     /// Whether the monitor has sent it for a purpose of its own.
     pub is_of_monitor: bool,
     progress: Progress,
@@ -140,7 +137,6 @@ impl PendingCommands {
             is_of_monitor: false,
             addressees: Addressees::of(&command, target, view),
             command,
-            sent_at: view.series.present(),
             progress: Progress::default(),
             is_cancelled: false,
         };

@@ -6,7 +6,7 @@ pub(crate) mod branch_execution; // Executes commands while a replay is shown, o
 pub(crate) mod branches; // Starts and deletes branches
 pub(super) mod breakpoints; // Breakpoints belong to the user, and not to a position of the run
 pub(crate) mod clocks; // Lets time pass in a running branch, in the picture and in the charts
-pub(crate) mod comparison; // Lists the branches, and compares two of them side by side
+pub(crate) mod comparison; // Compares two branches over the same span of time, and shows them side by side
 pub(crate) mod export; // Makes the text of an export or of a saved run, in a task
 pub(crate) mod replay; // A position of a branch in the simulator, and the live cluster behind it
 pub(crate) mod replay_jobs; // The jobs that replay steps

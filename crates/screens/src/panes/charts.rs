@@ -1,37 +1,105 @@
-//! The dashboard: what the clients experience now, two charts on one time axis, and the work of each replica.
+//! The dashboard: what the clients experience now, two charts on one time axis, the tail with its causes, and the work
+//! of each replica.
 
 mod axis;
+mod caption;
 mod commands;
+mod distribution;
 pub(super) mod figures;
 mod latency;
+mod layout;
 mod marks;
+mod paths;
+mod plot;
 mod scale;
+pub(super) mod tail;
 mod work;
 
-use ratatui::layout::{Margin, Position, Rect};
+use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
-use ratatui::widgets::{Block, Clear};
+use ratatui::widgets::Block;
 
-use crate::cells::area::{SizeClass, split, take_top};
 use crate::command::action::{Action, ScreenAction};
 use crate::command::ids::PaneId;
+use crate::command::keys::KeyContext;
+use crate::command::keys::table::{ENTER, TableRow, bind};
 use crate::command::offer::{Offer, OfferAction};
+use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Ticked};
+use crate::model::timeline::clocks::Moment;
 use crate::panes::charts::axis::TimeAxis;
+use crate::panes::charts::caption::caption;
 use crate::panes::charts::figures::Figures;
-use crate::panes::charts::work::Rows;
+use crate::panes::charts::layout::Areas;
+use crate::panes::charts::tail::TailBars;
 use crate::widgets::draw::{draw_lines, offers};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
-use crate::widgets::pane::{Pane, Placement};
+use crate::widgets::pane::{Clicked, Handled, Pane, Placement};
+use crate::widgets::pane_context::PaneContext;
+
+const KEYS: &[TableRow] = &[bind(
+    KeyContext::Pane("charts"),
+    &[ENTER],
+    Action::Pane(PaneKey::Open),
+    "requests",
+    "List the requests of the selected cause or bar",
+)];
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ChartsPane {}
+pub(crate) struct ChartsPane {
+    bars: TailBars,
+    /// What they hold for: the number of switches between clusters, the moment, and the rows.
+    searched: Option<(u64, Moment, u16)>,
+    /// The index of the selected bar, once the user has moved to one.
+    selected: Option<usize>,
+}
 
 impl Pane for ChartsPane {
+    fn keys(&self) -> &'static [TableRow] {
+        KEYS
+    }
+
     fn titles(&self) -> &'static [&'static str] {
         &["Charts"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut PaneContext) {
+        if place.area.is_empty() {
+            return;
+        }
+        let rows = Areas::of(place.area, 1, cx).tail.height;
+        let now = Some((cx.timeline.switches(), cx.moment_of_waits(), rows));
+        if self.searched != now {
+            self.searched = now;
+            self.bars = TailBars::of(cx.view(), rows.into());
+            self.selected = self.selected.min(self.bars.len().checked_sub(1));
+        }
+    }
+
+    fn handle(&mut self, command: PaneKey, _place: Placement, _cx: &mut PaneContext) -> Handled {
+        match command {
+            PaneKey::Go(to) => {
+                let moved = self.selected.map_or(0, |index| index.saturating_add_signed(to.by(1)));
+                self.selected = Some(moved).min(self.bars.len().checked_sub(1));
+                Handled::Done
+            }
+            PaneKey::Open => match self.bars.filter(self.selected.unwrap_or(0)) {
+                Some(filter) => Handled::Actions(vec![LIST, ScreenAction::Filter(filter).into()]),
+                None => Handled::Ignored,
+            },
+            _ => Handled::Ignored,
+        }
+    }
+
+    fn can_handle(&self, command: PaneKey, _cx: &Context) -> Option<bool> {
+        matches!(command, PaneKey::Go(_) | PaneKey::Open).then(|| self.bars.len() > 0)
+    }
+
+    fn click(&mut self, at: Position, place: Placement, cx: &mut PaneContext) -> Option<Clicked> {
+        self.selected = Some(self.bars.at(at, Areas::of(place.area, 1, cx).tail)?);
+        Some(Clicked::Action(PaneKey::Open.into()))
     }
 
     /// The time axis and the rate follow the clock.
@@ -40,82 +108,65 @@ impl Pane for ChartsPane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
-        let theme = cx.theme();
         let figures = Figures::of(cx);
         let lines = figures.lines(place.area.width.saturating_sub(MARGINS));
-        let (rows, areas) = layout(place.area, lines.len(), cx);
-        let [top, legend, commands, middle, latency, labels, heading, work, bottom] = areas;
-        frame.render_widget(Block::bordered().border_style(theme.border(place.framed)), place.area);
-        for (row, line) in top.rows().zip(lines) {
+        let areas = Areas::of(place.area, lines.len(), cx);
+        let border = cx.theme().border(place.framed);
+        frame.render_widget(Block::bordered().border_style(border), place.area);
+        for (row, line) in areas.figures.rows().zip(lines) {
             caption(frame, row, [line]);
         }
-        offers::mark(frame, top, figures.question().as_deref().map(Offer::line), cx);
-
-        let lacks_sites =
-            place.size == SizeClass::Compact && cx.view().conditions.topology.is_some();
-        let label = if lacks_sites { "sites, numbers" } else { "numbers" };
-        let numbers = cx.offer_in_pane(place.focused, ScreenAction::FocusNext, label);
-        let rest =
-            caption(frame, legend, [Line::styled(numbers.text(), theme.dim()).right_aligned()]);
-        offers::mark(frame, legend, [numbers], cx);
-        caption(frame, rest, commands::headings(figures.fast_share(), cx));
-
-        let axis = TimeAxis::new(commands, cx);
-        commands::render(frame, commands, &axis, cx);
-        divide(frame, middle, place, cx);
-        let headings = latency::render(frame, latency, &axis, &figures, cx);
-        let rest = caption(frame, middle, headings);
+        offers::mark(frame, areas.figures, figures.question().as_deref().map(Offer::line), cx);
         if cx.view().series.request_count() > 0 {
-            let hints = ["clients lists the slowest", "clients"];
-            caption(frame, rest, hints.map(|it| Line::styled(it, theme.dim()).right_aligned()));
-            let list = Action::Screen(ScreenAction::Enlarge(PaneId::Clients));
-            offers::mark(frame, rest, [Offer::line("clients")], cx);
-            offers::mark(
-                frame,
-                top,
-                [Offer::new("p99", Vec::new(), OfferAction::Execute(list))],
-                cx,
-            );
+            let list = Offer::new("p99", Vec::new(), OfferAction::Execute(LIST));
+            offers::mark(frame, areas.figures, [list], cx);
         }
-        axis.render(frame, labels, cx);
 
-        divide(frame, heading, place, cx);
-        let kinds = work::render(frame, work, rows, cx);
-        let rest = caption(frame, heading, [kinds.right_aligned()]);
-        caption(frame, rest, ["commands led", "led"].map(Line::from));
-        let period = Span::styled(format!(", {}", figures::whole_run(cx)), theme.dim());
-        let title = |words| Line::from(vec![Span::styled(words, theme.strong()), period.clone()]);
-        let rest = caption(frame, bottom, ["msgs sent/received", "sent/received"].map(title));
-        caption(frame, rest, figures::savings(cx).map(Line::right_aligned));
+        let axis = TimeAxis::new(areas.commands, cx);
+        commands::render(frame, areas.commands, &axis, &figures, cx);
+        divide(frame, areas.latency_heading, place, cx);
+        let heading = latency::render(frame, areas.latency, &axis, &figures, cx);
+        let rest = caption(frame, areas.latency_heading, [heading]);
+        caption(frame, rest, figures.medians_caption().map(Line::right_aligned));
+        axis.render(frame, areas.axis, cx);
+
+        divide(frame, areas.tail_heading, place, cx);
+        self.bars.render(frame, [areas.tail_heading, areas.tail], self.selected, cx);
+        render_bottom(frame, &areas, place, cx);
     }
+}
+
+/// Draws the work of the replicas, and the lower edge with the ways on.
+fn render_bottom(frame: &mut Frame, areas: &Areas, place: Placement, cx: &DrawContext) {
+    let theme = cx.theme();
+    let mut edge = areas.bottom;
+    if areas.work.is_empty() {
+        let label =
+            if cx.view().conditions.topology.is_some() { "sites, numbers" } else { "numbers" };
+        let numbers = cx.offer_in_pane(place.focused, ScreenAction::FocusNext, label);
+        edge = caption(frame, edge, [Line::styled(numbers.text(), theme.dim()).right_aligned()]);
+        offers::mark(frame, areas.bottom, [numbers], cx);
+        caption(frame, edge, work::led_captions(cx));
+        return;
+    }
+    divide(frame, areas.work_heading, place, cx);
+    let kinds = work::render(frame, areas.work, cx);
+    let rest = caption(frame, areas.work_heading, [kinds.right_aligned()]);
+    caption(frame, rest, ["commands led", "led"].map(Line::from));
+    let period = Span::styled(format!(", {}", figures::whole_run(cx)), theme.dim());
+    let title = |words| Line::from(vec![Span::styled(words, theme.strong()), period.clone()]);
+    edge = caption(frame, edge, ["msgs sent/received", "sent/received"].map(title));
+    caption(frame, edge, figures::savings(cx).map(Line::right_aligned));
 }
 
 /// Returns the number of steps up to the moment at a position in the charts of a pane.
 pub(crate) fn position_at(at: Position, pane: Rect, cx: &Context) -> Option<u64> {
     let lines = Figures::of(cx).lines(pane.width.saturating_sub(MARGINS));
-    let (_, [_, _, commands, _, latency, labels, ..]) = layout(pane, lines.len(), cx);
-    if ![commands, latency, labels].iter().any(|area| area.contains(at)) {
+    let Areas { commands, latency, axis, .. } = Areas::of(pane, lines.len(), cx);
+    if ![commands, latency, axis].iter().any(|area| area.contains(at)) {
         return None;
     }
     TimeAxis::new(commands, cx).steps_at(at.x)
-}
-
-/// Returns the rows of the table, and the parts of the pane from its upper edge to its lower one.
-fn layout(pane: Rect, figure_lines: usize, cx: &Context) -> (Rows, [Rect; 9]) {
-    let replicas = u16::try_from(cx.view().replicas.len()).unwrap_or(u16::MAX);
-    let (rows, table, labels) = match pane.height.saturating_sub(FIXED_ROWS + replicas) {
-        // The smallest terminal has room only for the sums.
-        0..LEAST => (Rows::Folded, 1 + u16::from(pane.height > FIXED_ROWS + LEAST), 1),
-        LEAST..AMPLE => (Rows::Replicas, replicas, 1),
-        _ => (Rows::Both, replicas + 1, 2),
-    };
-    // The charts give up the row for a second line, so that a stall does not move the table.
-    let top = 1 + u16::from(figure_lines > 1);
-    let charts = (pane.height + 2).saturating_sub(FIXED_ROWS + top + labels + table);
-    let latency = (charts * 4 / 9).max(1);
-    let heights = [top, 1, charts.saturating_sub(latency), 1, latency, labels, 1, table, 1];
-    let mut rest = pane.inner(Margin::new(1, 0));
-    (rows, heights.map(|height| take_top(&mut rest, height)))
 }
 
 /// Draws a line across the pane.
@@ -125,32 +176,7 @@ fn divide(frame: &mut Frame, row: Rect, place: Placement, cx: &Context) {
     draw_lines(frame, across, vec![Line::styled(line, cx.theme().border(place.framed))]);
 }
 
-/// Draws the first form that fits into a row, with a space on each side. Returns the rest of the row.
-fn caption(frame: &mut Frame, row: Rect, forms: impl IntoIterator<Item = Line<'static>>) -> Rect {
-    let fits = |form: &Line| form.width() + 2 <= usize::from(row.width);
-    let Some(mut line) = forms.into_iter().find(fits) else { return row };
-    line.spans.insert(0, Span::raw(" "));
-    let width = u16::try_from(line.width() + 1).unwrap_or(row.width);
-    let (own, rest) = if line.alignment.take().is_some() {
-        let (rest, own) = split(row, row.width - width);
-        (own, rest)
-    } else {
-        split(row, width)
-    };
-    // Without `Clear`, the letters would keep the style of the frame.
-    frame.render_widget(Clear, own);
-    draw_lines(frame, own, vec![line]);
-    rest
-}
-
-/// The rows of two edges, three headings and the axis.
-const FIXED_ROWS: u16 = 6;
-
-/// With fewer rows for both charts, the table is folded into its sums.
-const LEAST: u16 = 6;
-
-/// With this many, the table also gets a row of sums, and the marks a row of their own.
-const AMPLE: u16 = 9;
+const LIST: Action = Action::Screen(ScreenAction::Enlarge(PaneId::Clients));
 
 /// The columns of the frame and the spaces around a caption.
 const MARGINS: u16 = 4;

@@ -3,13 +3,13 @@
 pub(crate) mod list;
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::cells::area::take_top;
+use crate::cells::area::{take_bottom, take_top};
 use crate::cells::glyphs;
 use crate::cells::text::{self, cell, number, whole};
 use crate::command::action::Action;
@@ -20,7 +20,8 @@ use crate::command::pane_key::PaneKey;
 use crate::model::context::{Context, Navigation, Ticked};
 use crate::model::following::Following;
 use crate::model::selection::FocusedItem;
-use crate::panes::clients::list::{Order, TITLES};
+use crate::model::timeline::clocks::Moment;
+use crate::panes::clients::list::{Causes, Order, TITLES};
 use crate::widgets::draw::{Hold, draw_lines, framed_view, offers, row_of};
 use crate::widgets::draw_context::DrawContext;
 use crate::widgets::frame::Frame;
@@ -66,9 +67,9 @@ pub(crate) struct ClientsPane {
 
 #[derive(Clone, Debug)]
 struct KnownCause {
-    text: String,
-    /// The [`moment`] for which it holds. `None` if the request has ended.
-    at: Option<u64>,
+    causes: Causes,
+    /// The [moment](Context::moment_of_waits) for which it holds. `None` if the request has ended.
+    at: Option<Moment>,
 }
 
 impl Following for ClientsPane {
@@ -83,22 +84,22 @@ impl Following for ClientsPane {
 impl ClientsPane {
     fn update_rows(&mut self, cx: &Context, height: usize) {
         let view = cx.view();
-        let kept = list::kept(view);
         let causes = RefCell::new(std::mem::take(&mut self.causes));
         let cause = |request: &Request| {
-            let at = request.end.is_none().then(|| moment(cx));
+            let at = request.end.is_none().then(|| cx.moment_of_waits());
             let mut causes = causes.borrow_mut();
             let key = request.key();
             if causes.get(&key).is_none_or(|known| known.at != at) {
-                causes
-                    .insert(key.clone(), KnownCause { text: list::main_cause(view, request), at });
+                causes.insert(key.clone(), KnownCause { causes: Causes::of(view, request), at });
             }
-            causes[&key].text.clone()
+            causes[&key].causes.clone()
         };
         if self.is_held {
             for row in self.rows.iter_mut().filter(|row| row.end.is_none()) {
                 let open = view.series.open_request(row.at, &row.command.request);
-                let now = kept.get(&row.key()).copied().or(open);
+                let now = open.or_else(|| {
+                    view.series.ended_requests().find(|ended| ended.key() == row.key())
+                });
                 now.inspect(|now| row.clone_from(now));
             }
             // The monitor has missed or forgotten the end of the others.
@@ -112,8 +113,9 @@ impl ClientsPane {
         self.place.keep_in_view(self.rows.len(), height);
         self.rows.iter().skip(self.place.offset).take(height).for_each(|row| drop(cause(row)));
         self.causes = causes.into_inner();
-        if !self.is_held {
-            self.causes.retain(|key, _| kept.contains_key(key));
+        if !self.is_held && self.causes.len() > CAUSES_MAX {
+            let kept: BTreeSet<_> = list::kept(view).map(Request::key).collect();
+            self.causes.retain(|key, _| kept.contains(key));
         }
     }
 
@@ -127,7 +129,7 @@ impl ClientsPane {
         let seen = || self.rows.iter().skip(self.place.offset).take(height);
         let commands = seen().map(|request| text::width(&list::cells(cx.view(), request)[0]) + 1);
         let causes = seen().filter_map(|request| self.causes.get(&request.key()));
-        let cause = causes.map(|known| text::width(&known.text) + 1).max().unwrap_or(0);
+        let cause = causes.map(|known| text::width(&known.causes.main) + 1).max().unwrap_or(0);
         let most = usual.command + usual.rest().saturating_sub(cause.max(CAUSE_MIN));
         Widths { command: commands.max().unwrap_or(0).clamp(usual.command, most), ..usual }
     }
@@ -142,7 +144,7 @@ impl ClientsPane {
             Some(_) => theme.bad(),
         };
         let cells = list::cells(cx.view(), request);
-        let cause = self.causes.get(&request.key()).map_or("", |known| &known.text);
+        let cause = self.causes.get(&request.key()).map_or("", |known| &known.causes.main);
         let mut spans = widths.spans(cells.each_ref().map(String::as_str), cause, theme.text());
         spans[0] = whole(if is_selected { glyphs::SELECTED } else { " " }, 1, theme.accent());
         spans[ANSWER_SPAN].style = answer;
@@ -163,14 +165,9 @@ impl ClientsPane {
     }
 }
 
-/// Returns a number that changes when the cause of an open request is worth another search.
-fn moment(cx: &Context) -> u64 {
-    let view = cx.view();
-    if view.load.is_some() && !cx.is_stepping() {
-        view.series.present().as_secs()
-    } else {
-        view.version
-    }
+/// Returns the rows for requests. The last row may say which of them the monitor has kept.
+fn list_height(place: Placement, cx: &Context) -> usize {
+    place.height(HEADINGS + u16::from(list::what_is_kept(cx.view()).is_some()))
 }
 
 impl Pane for ClientsPane {
@@ -188,16 +185,16 @@ impl Pane for ClientsPane {
             self.causes.clear();
             self.release();
         }
-        let height = place.height(HEADINGS);
+        let height = list_height(place, cx);
         if height > 0 {
             self.update_rows(cx, height);
         }
     }
 
-    fn handle(&mut self, command: PaneKey, place: Placement, _cx: &mut PaneContext) -> Handled {
+    fn handle(&mut self, command: PaneKey, place: Placement, cx: &mut PaneContext) -> Handled {
         match command {
             PaneKey::Go(to) => {
-                let by = to.by(place.height(HEADINGS));
+                let by = to.by(list_height(place, cx));
                 self.place.go(by, self.rows.len());
                 // New requests come in at the top.
                 self.after_move(by.saturating_neg(), self.place.selected == 0);
@@ -267,10 +264,20 @@ impl Pane for ClientsPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &DrawContext) {
         let theme = cx.theme();
-        let title = self.filter.title(&format!("Clients, {}", self.order.name()));
+        // Beside a filter, the count matters more than the usual order.
+        let title = if self.filter.is_active() && self.order == Order::Slowest {
+            self.filter.title("Clients")
+        } else {
+            self.filter.title(&format!("Clients, {}", self.order.name()))
+        };
         let remark = list::summary(cx.view(), self.rows.len());
         let mut rows = framed_view(frame, place, cx, [&title, &remark], Hold::when(self.is_held));
-        let height = usize::from(rows.height.saturating_sub(HEADINGS));
+        if let Some(kept) = list::what_is_kept(cx.view()) {
+            let footer =
+                Line::styled(text::cut(&format!(" {kept}"), rows.width.into()), theme.dim());
+            draw_lines(frame, take_bottom(&mut rows, 1), vec![footer]);
+        }
+        let height = list_height(place, cx);
         let widths = self.widths(cx, usize::from(rows.width), height);
         let [cells @ .., cause] = TITLES;
         let heading = Line::from(widths.spans(cells, cause, theme.heading()));
@@ -340,3 +347,6 @@ const TIME: usize = 7;
 
 /// The room for the heading of the causes.
 const CAUSE_MIN: usize = 6;
+
+/// With this many causes, most belong to requests that the monitor has forgotten.
+const CAUSES_MAX: usize = 5_000;

@@ -9,7 +9,7 @@ use ratatui::text::{Line, Span};
 use crate::cells::text::cell;
 use crate::command::pane_key::PaneKey;
 use crate::model::context::Context;
-use crate::panes::charts::figures;
+use crate::panes::charts::{figures, tail};
 use crate::widgets::draw::counts;
 use crate::widgets::draw::counts::Counts;
 use crate::widgets::draw::{COPIED_COLUMNS, clock, draw_lines, framed, plain};
@@ -81,6 +81,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let width = if has_two { half } else { columns }.saturating_sub(NAMES) / numbers;
     let mut lines = histograms::lines(cx);
     lines.extend(clock::remark(cx).map(Line::raw));
+    lines.extend(figures::savings(cx).find(|form| form.width() <= columns));
     lines.extend([retained(cx), Line::default()]);
     let [mut left, mut right] =
         groups(cx.view(), label).map(|groups| table(groups, width.min(NUMBER), cx));
@@ -99,6 +100,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     let mut lines = figures::as_text(cx);
     lines.extend(clock::remark(cx));
+    lines.extend(tail::as_text(cx.view()));
     let groups: Vec<_> = groups(cx.view(), |name| name).into_iter().flatten().collect();
     let rows = groups.iter().flat_map(|(_, rows)| rows);
     let digits = rows.filter_map(|(_, counts)| counts[0]).fold(0, u64::max).to_string().len();

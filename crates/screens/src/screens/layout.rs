@@ -2,6 +2,7 @@
 //! which depends only on the size and on the visible panes.
 
 mod lesson;
+mod metrics;
 mod overview;
 mod page;
 mod request;
@@ -157,8 +158,8 @@ fn panes_of(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
         Screen::Overview => overview::panes(area, size, request),
         Screen::SpaceTime => space_time_panes(area, size, request),
         Screen::Graph => graph_panes(area, size, request),
-        Screen::Metrics => metrics_panes(area, size, request),
-        Screen::Store => store_panes(area, size, request),
+        Screen::Metrics => metrics::panes(area, size, request),
+        Screen::Store => (&[PaneId::Store][..], vec![(PaneId::Store, area)]),
         Screen::Debug => (&[PaneId::Debug][..], vec![(PaneId::Debug, area)]),
         Screen::Faults => (&[PaneId::Faults][..], vec![(PaneId::Faults, area)]),
         Screen::Checks => (&[PaneId::Checks][..], vec![(PaneId::Checks, area)]),
@@ -191,37 +192,6 @@ fn space_time_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Pane
     (order, panes)
 }
 
-fn metrics_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
-    const ALL: &[PaneId] = &[PaneId::Charts, PaneId::Metrics, PaneId::Sites];
-    /// The least room that the charts need beside another pane, without a row for each replica.
-    const CHARTS_ROWS: u16 = 13;
-    const CHARTS_COLUMNS: u16 = 80;
-    let order = if request.has_sites { ALL } else { &ALL[..2] };
-    let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Charts };
-    let sites = if request.has_sites { request.replicas.saturating_add(3) } else { 0 };
-    let is_low = size == SizeClass::Compact && area.height < sites + CHARTS_ROWS + request.replicas;
-    if request.zoomed
-        || matches!(size, SizeClass::Small | SizeClass::None)
-        || is_low && focus == PaneId::Charts
-    {
-        return (order, vec![(focus, area)]);
-    }
-    let (mut rest, mut panes) = (area, Vec::new());
-    if request.has_sites {
-        panes.push((PaneId::Sites, take_top(&mut rest, sites)));
-    }
-    // The numbers appear with the focus, beside the charts if both fit.
-    let has_numbers = focus == PaneId::Metrics || is_low;
-    let numbers = (30 + 7 * request.replicas).max(88);
-    if has_numbers && area.width >= numbers + CHARTS_COLUMNS {
-        let (charts, numbers) = split(rest, area.width - numbers);
-        panes.extend([(PaneId::Charts, charts), (PaneId::Metrics, numbers)]);
-    } else {
-        panes.push((if has_numbers { PaneId::Metrics } else { PaneId::Charts }, rest));
-    }
-    (order, panes)
-}
-
 fn graph_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     const ORDER: &[PaneId] = &[PaneId::Execution, PaneId::Graph, PaneId::Detail, PaneId::Why];
     /// If only one pane fits, the screen opens with the graph.
@@ -243,17 +213,6 @@ fn graph_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     let above = if focus == PaneId::Graph { PaneId::Execution } else { focus };
     let top = take_top(&mut rest, area.height / 2);
     (ORDER, vec![(above, top), (PaneId::Graph, rest)])
-}
-
-fn store_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
-    const ORDER: &[PaneId] = &[PaneId::Store, PaneId::Clients];
-    let focus = if request.focus == PaneId::Clients { PaneId::Clients } else { PaneId::Store };
-    if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
-        return (ORDER, vec![(focus, area)]);
-    }
-    let mut store = area;
-    let clients = take_bottom(&mut store, area.height * 3 / 10);
-    (ORDER, vec![(PaneId::Store, store), (PaneId::Clients, clients)])
 }
 
 /// The minimum size of the terminal, in columns and rows.

@@ -218,3 +218,25 @@ fn long_a_frame_of_a_long_run_allocates_as_much_as_one_of_a_short_run() {
         assert!(long.bytes_total < short.bytes_total * 5 / 4, "{view}: {long:?} against {short:?}");
     }
 }
+
+#[test]
+#[ignore = "long"]
+fn long_the_tail_and_the_clients_of_a_long_run_cost_as_much_as_those_of_a_shorter_one() {
+    let [short, long] = ["sleep 25s", "sleep 100s"].map(|sleep| {
+        let run = ["delay 20ms..60ms", "loss 2", "load 100/s conflict=5", sleep];
+        let mut user = User::with(ScriptedCluster::after(&run), LARGE);
+        ["metrics", "clients"].map(|view| {
+            command(&mut user, &format!("now; {view}"));
+            let work = measure(|| {
+                for second in 0..5 {
+                    user.tick(second);
+                    user.text();
+                }
+            });
+            (view, work)
+        })
+    });
+    for ((view, short), (_, long)) in short.into_iter().zip(long) {
+        assert!(long.bytes_total < short.bytes_total * 3 / 2, "{view}: {long:?} against {short:?}");
+    }
+}

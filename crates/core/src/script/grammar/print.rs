@@ -8,7 +8,7 @@ use crate::script::command::{
     StepCount,
 };
 use crate::script::topology;
-use crate::script::words::{At, delay_word};
+use crate::script::words::At;
 use epaxos_observe::control::cluster::ProposedOperation;
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::text::time::time_word;
@@ -120,10 +120,10 @@ fn network(change: &NetworkChange) -> String {
         NetworkChange::Loss(percent, link) => format!("loss {percent} {}", ends(link)),
         NetworkChange::Dup(percent, link) => format!("dup {percent} {}", ends(link)),
         NetworkChange::Delay(delay, Scope::Link(link)) => {
-            format!("delay {} {}", delay_word(*delay), ends(link))
+            format!("delay {delay} {}", ends(link))
         }
         NetworkChange::Delay(delay, Scope::Messages(filter)) => {
-            format!("delay {} {filter}", delay_word(*delay))
+            format!("delay {delay} {filter}")
         }
         NetworkChange::Topology(Some(sites)) => format!("topology {}", topology::to_words(sites)),
         NetworkChange::Topology(None) => "topology none".to_owned(),

@@ -8,6 +8,7 @@ use std::time::Duration;
 use crate::script::service::{Clock, ScriptRequest, Service};
 use crate::sim::cluster::SimulatedCluster;
 use epaxos_observe::control::cluster::Cluster;
+use epaxos_observe::control::delays::Delays;
 use epaxos_observe::control::error::ControlError;
 use epaxos_observe::control::request::Report;
 use epaxos_observe::control::serving::Serving;
@@ -77,7 +78,7 @@ impl SimulatedCluster {
         if self.view.conditions.paused {
             return Ok(());
         }
-        self.view.series.wait(elapsed, self.view.conditions.slow);
+        self.view.series.wait(elapsed);
         let mut left = elapsed;
         let last_hit = self.view.breakpoint_hit.clone();
         for _ in 0..EVENTS_AT_ONCE {
@@ -99,7 +100,7 @@ impl SimulatedCluster {
     }
 
     /// Returns the next event, with its time on the common clock.
-    fn next_event(&self) -> Option<(Time, TimedEvent)> {
+    pub(crate) fn next_event(&self) -> Option<(Time, TimedEvent)> {
         let now = self.now;
         if let Some(id) = next_to_deliver(self) {
             return Some((now, TimedEvent::Message(id)));
@@ -113,6 +114,28 @@ impl SimulatedCluster {
         timers.chain(delayed).chain(load).min()
     }
 
+    /// Sets each clock to the time that it had at the latest step of the replayed run. The clocks of processes have
+    /// begun at different times, so the common one goes back to the slowest.
+    pub(crate) fn align_clocks(&mut self) {
+        let series = &self.view.series;
+        let active = self.view.ids().filter(|id| self.view.replica(*id).steps > 0);
+        let clocks: Vec<_> = active.map(|id| (id, series.time_at(id))).collect();
+        let Some(slowest) = clocks.iter().map(|(_, time)| *time).min() else { return };
+        for (id, time) in clocks {
+            self.replicas.set_clock(id, time);
+        }
+        if std::mem::replace(&mut self.now, slowest) > slowest {
+            // These delays would end by the clock that was furthest ahead.
+            self.delays = Delays::default();
+            self.hold_anew();
+        }
+    }
+
+    /// Returns the time on the clock of a replica, which the cluster may not have yet.
+    pub(crate) fn clock_of(&self, id: ReplicaId) -> Time {
+        if id.index() < self.view.replicas.len() { self.now + self.lead(id) } else { self.now }
+    }
+
     /// Returns how far `wake` or `clock` has set a replica's clock ahead of the common one.
     fn lead(&self, id: ReplicaId) -> Duration {
         self.replicas.clock(id).since(self.now)
@@ -120,7 +143,7 @@ impl SimulatedCluster {
 
     /// Sets the common clock forward. A clock that is ahead keeps its lead; if it waited for the common
     /// one, the timers of its replica would stand still.
-    fn set_clocks(&mut self, time: Time) {
+    pub(crate) fn set_clocks(&mut self, time: Time) {
         for id in ReplicaId::all(self.view.replicas.len()) {
             let lead = self.lead(id);
             if !lead.is_zero() {

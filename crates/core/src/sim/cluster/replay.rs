@@ -8,6 +8,7 @@ use epaxos_observe::control::error::ControlError;
 use epaxos_observe::events::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use epaxos_observe::events::replay_step::{ReplayInput, ReplayStep};
 use epaxos_observe::metrics::series::Change;
+use epaxos_observe::network::load::LoadSettings;
 use epaxos_protocol::host::HostError;
 use epaxos_protocol::terms::command::Command;
 use epaxos_protocol::terms::id::{MessageId, ReplicaId};
@@ -113,6 +114,11 @@ impl SimulatedCluster {
     /// Gives the charts the changes that the live run had before the next step.
     pub(crate) fn restore_changes(&mut self, changes: &[Change]) {
         self.view.series.restore_changes(changes);
+    }
+
+    /// Gives the charts the load of a run whose proposals this cluster repeats.
+    pub(crate) fn mark_load(&mut self, load: Option<LoadSettings>) {
+        self.view.series.set_load(load);
     }
 
     /// Returns the complete input of a step, if it is possible now.

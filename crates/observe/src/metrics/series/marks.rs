@@ -67,13 +67,13 @@ impl Mark {
             marks.push(Self::plain("heal"));
         }
         if new.loss != old.loss {
-            marks.push(Self::of_share("loss", &new.loss));
+            marks.push(Self::of_share("loss", &old.loss, &new.loss));
         }
         if new.duplicates != old.duplicates {
-            marks.push(Self::of_share("dup", &new.duplicates));
+            marks.push(Self::of_share("dup", &old.duplicates, &new.duplicates));
         }
         if new.link_delays != old.link_delays || new.delays != old.delays {
-            marks.push(Self::of_delays(new));
+            marks.push(Self::of_delays(old, new));
         }
         if new.holds.iter().any(|rule| !old.holds.contains(rule)) {
             marks.push(Self::fault("hold"));
@@ -96,28 +96,40 @@ impl Mark {
         marks
     }
 
-    /// Names the highest percentage of any link.
-    fn of_share(name: &str, shares: &PerLink<u32>) -> Self {
-        let most = shares.exceptions().map(|(_, percent)| percent).fold(shares.all(), u32::max);
-        if most == 0 {
-            Self::plain(format!("no {name}"))
-        } else {
-            Self::fault(format!("{name} {most}%"))
+    /// Names the new percentage, and its link if only one has changed.
+    fn of_share(name: &str, old: &PerLink<u32>, new: &PerLink<u32>) -> Self {
+        match new.change_since(old) {
+            (0, link) => Self::plain(format!("no {name}{}", on_link(link))),
+            (percent, link) => Self::fault(format!("{name} {percent}%{}", on_link(link))),
         }
     }
 
-    /// Names the longest delay of any message.
-    fn of_delays(conditions: &NetworkConditions) -> Self {
-        let of_links = conditions.link_delays.exceptions().map(|(_, delay)| delay);
-        let of_rules = conditions.delays.iter().map(|(_, delay)| *delay);
-        let all = of_links.chain(of_rules).map(|Delay { max, .. }| max);
-        let longest = all.fold(conditions.link_delays.all().max, Ord::max);
-        if longest.is_zero() {
-            Self::plain("no delay")
+    /// Names the new delay as the command does.
+    fn of_delays(old: &NetworkConditions, new: &NetworkConditions) -> Self {
+        let (delay, scope) = match new.delays.iter().find(|rule| !old.delays.contains(rule)) {
+            Some((filter, delay)) => (*delay, format!(" {filter}")),
+            None if new.link_delays != old.link_delays => {
+                let (delay, link) = new.link_delays.change_since(&old.link_delays);
+                (delay, on_link(link))
+            }
+            None => {
+                let removed = old.delays.iter().find(|rule| !new.delays.contains(rule));
+                (
+                    Delay::default(),
+                    removed.map(|(filter, _)| format!(" {filter}")).unwrap_or_default(),
+                )
+            }
+        };
+        if delay.is_none() {
+            Self::plain(format!("no delay{scope}"))
         } else {
-            Self::fault(format!("delay {longest:?}"))
+            Self::fault(format!("delay {delay}{scope}"))
         }
     }
+}
+
+fn on_link(link: Option<LinkId>) -> String {
+    link.map(|link| format!(" {link}")).unwrap_or_default()
 }
 
 /// Whether no chain of links, in either direction, joins R0 to some replica.

@@ -57,6 +57,16 @@ impl Request {
         self.end.map_or_else(|| Some(self.age(present)), |end| end.wait)
     }
 
+    /// Returns how long its client has waited for the answer, if it has got one.
+    pub fn answered_after(&self) -> Option<Duration> {
+        self.end.filter(|end| end.is_answered)?.wait
+    }
+
+    /// Returns when it has arrived, or the start if that was before the attach.
+    pub fn arrived(&self) -> Duration {
+        Duration::from_micros(self.arrival.try_into().unwrap_or_default())
+    }
+
     pub(crate) fn age(&self, time: Duration) -> Duration {
         let micros = time.as_micros().cast_signed() - self.arrival;
         Duration::from_micros(micros.try_into().unwrap_or_default())
@@ -67,6 +77,8 @@ impl Request {
 #[derive(Clone, Debug, Default)]
 pub(super) struct EndedRequests {
     latest: VecDeque<Arc<Request>>,
+    /// The size of their operations.
+    latest_bytes: usize,
     /// By their wait, and their number among the ended requests.
     slowest: BTreeMap<(Duration, u64), Arc<Request>>,
     pub count: u64,
@@ -84,21 +96,36 @@ impl EndedRequests {
         if self.slowest.len() > SLOWEST_KEPT {
             self.slowest.pop_first();
         }
-        if self.latest.len() == LATEST_KEPT {
-            self.latest.pop_front();
-        }
+        self.latest_bytes += request.command.operation.size();
         self.latest.push_back(request);
+        while (self.latest.len() > LATEST_KEPT || self.latest_bytes > LATEST_BYTES_MAX)
+            && let Some(oldest) = self.latest.pop_front()
+        {
+            self.latest_bytes -= oldest.command.operation.size();
+        }
     }
 
-    pub(super) fn latest(&self) -> impl Iterator<Item = &Request> {
+    pub(super) fn latest(&self) -> impl ExactSizeIterator<Item = &Request> {
         self.latest.iter().rev().map(Arc::as_ref)
     }
 
     pub(super) fn slowest(&self) -> impl Iterator<Item = &Request> {
         self.slowest.values().rev().map(Arc::as_ref)
     }
+
+    /// Returns those of the slowest that have ended before all of the latest.
+    pub(super) fn earlier(&self) -> impl Iterator<Item = &Request> {
+        let last = self.count - self.latest.len() as u64;
+        let earlier = self.slowest.iter().filter(move |((_, number), _)| *number <= last);
+        earlier.map(|(_, request)| request.as_ref())
+    }
 }
 
-const SLOWEST_KEPT: usize = 100;
+/// How many of the slowest requests of a run are kept.
+pub const SLOWEST_KEPT: usize = 100;
 
-const LATEST_KEPT: usize = 200;
+/// At 20 requests per second, these nearly span the charts.
+pub(super) const LATEST_KEPT: usize = 2_000;
+
+/// A single value may have a megabyte.
+const LATEST_BYTES_MAX: usize = 64 << 20;

@@ -18,10 +18,13 @@ pub enum Stage {
     Execution,
     /// The answer to its client.
     Answer,
+    /// Its commit, counted only with its answer. Unlike the others, it can be compared with the answers: a blocked
+    /// command is committed long before it has one.
+    CommitOfAnswer,
 }
 
-/// A number for the commits on each path, for the executions and for the answers.
-type ByStage = [u64; 5];
+/// A number for the commits on each path, and for each other stage.
+type ByStage = [u64; 6];
 
 impl Stage {
     fn columns(self) -> Range<usize> {
@@ -30,6 +33,7 @@ impl Stage {
             Self::Commit(None) => 0..3,
             Self::Execution => 3..4,
             Self::Answer => 4..5,
+            Self::CommitOfAnswer => 5..6,
         }
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::events::cluster_event::{Step, StepInput};
 use crate::network::slow_motion::SlowMotion;
-use epaxos_protocol::terms::id::REPLICAS_MAX;
+use epaxos_protocol::terms::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::terms::time::Time;
 
 /// A [`Time`] here is that of the cluster, and a [`Duration`] since the start is that of the user.
@@ -35,6 +35,11 @@ struct Stretch {
 impl UserClock {
     pub(crate) fn now(&self) -> Time {
         self.now
+    }
+
+    /// Returns the time of the latest step on the clock of a replica.
+    pub(crate) fn now_at(&self, id: ReplicaId) -> Time {
+        Time(self.now.0.saturating_sub_signed(self.offsets[id.index()].cast_signed()))
     }
 
     /// Returns the user's time at the latest step.

@@ -1,7 +1,9 @@
 //! Finds the queries that are valid, but would never match as their author has meant.
 
 use crate::network::phrases;
-use crate::network::query::{Names, Query, QueryTerm, Relation, Test, words};
+use crate::network::query::{
+    COMPARABLE, Names, Query, QueryTerm, Relation, Test, screen_words, words,
+};
 use epaxos_protocol::terms::command::shown::quoted;
 
 impl Query {
@@ -11,6 +13,10 @@ impl Query {
         logic
             .map(|reason| format!("{reason}, so set a breakpoint for each alternative"))
             .or_else(|| self.terms.iter().find_map(QueryTerm::doubt))
+            .or_else(|| {
+                let is_alone = self.is_once() && self.terms.len() == 1;
+                is_alone.then(|| "once needs an event, as in break once path=slow".to_owned())
+            })
             .or_else(|| self.misspelling())
     }
 
@@ -90,8 +96,8 @@ fn are_disjoint<T: PartialEq>(one: &Names<T>, other: &Names<T>) -> bool {
 /// Says why a word was probably not meant as text.
 fn doubt_about_text(word: &str) -> Option<String> {
     if word.starts_with(['<', '>']) {
-        Some(format!("{} compares nothing; > and < compare component or seq", quoted(word)))
-    } else if phrases::NAMES.contains(&word) {
+        Some(format!("{} compares nothing; {COMPARABLE}", quoted(word)))
+    } else if phrases::NAMES.contains(&word) && !screen_words::is_known(word) {
         Some(format!("\"{word}\" lacks its sign; write {word}=VALUE"))
     } else if word == "violation" {
         Some("a violation is no event; type until violation".to_owned())
@@ -106,7 +112,7 @@ fn doubt_about_text(word: &str) -> Option<String> {
 fn nearest_name(word: &str) -> Option<String> {
     let known = words();
     // A part of a known word, or an extension of one, is likely text: "R1 crashes".
-    if known.iter().any(|known| known.contains(word)) {
+    if screen_words::is_known(word) || known.iter().any(|known| known.contains(word)) {
         return None;
     }
     let others = known.iter().map(String::as_str).filter(|known| !word.starts_with(known));

@@ -7,6 +7,7 @@ use crate::command::ids::Screen;
 use crate::command::line::Line;
 use crate::command::pane_key::PaneKey;
 use epaxos_analysis::export::Format;
+use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::terms::command::Operation;
 use epaxos_protocol::terms::id::ReplicaId;
 

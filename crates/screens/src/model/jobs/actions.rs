@@ -110,7 +110,12 @@ pub(crate) fn stop_replay(cx: &mut Context) -> Option<String> {
 pub(crate) fn end_job(cx: &mut Context, job: Job) -> String {
     let description = job.describe(cx.view());
     match job {
-        Job::Seek(..) => {}
+        Job::Seek(..) | Job::Compare(_) => {}
+        Job::Experiment(experiment) => {
+            if let Some(branch) = experiment.branch() {
+                cx.timeline.run_tree_mut().delete(branch).ok();
+            }
+        }
         Job::WhatIf(what_if) => _ = cx.timeline.run_tree_mut().delete(what_if.branch()),
         // Without the pause, the next command would continue the branch.
         Job::Advance(_) => pause_branch(cx),

@@ -13,6 +13,7 @@ use crate::model::showing::Showing;
 use crate::model::timeline::branches::begin_branch;
 use crate::model::timeline::branches::delete_branch;
 use crate::model::timeline::comparison::compare_branches;
+use crate::model::timeline::replay_jobs::continue_experiment;
 use crate::model::timeline::replay_jobs::continue_what_if;
 use crate::model::timeline::travel::go_along;
 use crate::model::timeline::travel::go_to;
@@ -68,6 +69,12 @@ pub(crate) fn travel(cx: &mut Context, action: PastAction) -> Result<(), String>
         }
         PastAction::WhatIf(entry, change, name) => {
             start_what_if(cx, entry, &change, name.as_deref())?;
+        }
+        PastAction::Experiment(first, change, name) => {
+            let (of, _) = cx.timeline.position();
+            let experiment =
+                cx.timeline.run_tree.start_experiment(of, first, &change, name.as_deref())?;
+            continue_experiment(cx, Box::new(experiment))?;
         }
         PastAction::Compare(one, other) => compare_branches(cx, one.as_deref(), other.as_deref())?,
     }

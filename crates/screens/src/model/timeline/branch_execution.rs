@@ -142,6 +142,7 @@ pub(in crate::model) fn serve_branch(cx: &mut Context) {
             finish_on_branch(cx, &pending, result);
         }
     }
+    cx.timeline.replay.iter_mut().for_each(|replay| replay.follow_clock());
 }
 
 /// Processes the output of a command in a branch. Unless that is paused, a job delivers the new messages first.
@@ -153,12 +154,6 @@ fn finish_on_branch(cx: &mut Context, pending: &Pending, output: ScriptResult) {
         Ok(lines) if sets_in_motion && !cx.view().conditions.paused => lines,
         other => return cx.show_result(title, other),
     };
-    // No step shows the idle end of a sleep.
-    if let ScriptCommand::Sleep(duration) = command {
-        let view = &mut cx.timeline.shown_mut().view;
-        let idle = pending.sent_at.saturating_add(*duration).saturating_sub(view.series.present());
-        view.series.wait(idle, view.conditions.slow);
-    }
     start_branch_clock(cx);
     continue_advance(
         cx,

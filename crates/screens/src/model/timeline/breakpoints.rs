@@ -2,6 +2,8 @@
 //! back to the live cluster. Only a lesson has those of its script.
 
 use crate::model::context::Context;
+use crate::model::observed::Origin;
+use crate::model::reports::follow_replay;
 use crate::model::requests::send::request_live;
 use epaxos_core::Cluster;
 use epaxos_core::script::command::ScriptCommand;
@@ -27,6 +29,17 @@ pub(in crate::model) fn set_breakpoints(cluster: &mut SimulatedCluster, breakpoi
     if conditions.breakpoints != breakpoints {
         let conditions = NetworkConditions { breakpoints, ..conditions.clone() };
         cluster.set_conditions(conditions).expect("a simulated cluster accepts all");
+    }
+}
+
+/// Removes a breakpoint that was to stop the displayed replay only once, and has done so.
+pub(in crate::model) fn remove_spent_breakpoint(cx: &mut Context) {
+    let Some(hit) = cx.view().breakpoint_hit.clone() else { return };
+    let mut left = cx.breakpoints();
+    left.retain(|breakpoint| !hit.spends(breakpoint));
+    if let Some(replay) = cx.timeline.replay_mut().filter(|_replay| hit.at.is_once()) {
+        set_breakpoints(&mut replay.cluster, left);
+        follow_replay(cx, Origin::Past);
     }
 }
 

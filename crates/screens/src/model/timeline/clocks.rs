@@ -3,11 +3,30 @@
 use std::time::Duration;
 
 use crate::model::context::{Context, Severity};
-use crate::model::observed::{Observed, Origin};
+use crate::model::observed::Origin;
 use crate::model::reports::follow_replay;
 use epaxos_core::Cluster;
 
+/// A state of a run, as exactly as a search of its critical paths is worth.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Moment {
+    second: u64,
+    /// `None` while the run is too busy to follow each change.
+    version: Option<u64>,
+}
+
 impl Context {
+    /// Returns a value that changes when the causes of waits are worth another search.
+    pub(crate) fn moment_of_waits(&self) -> Moment {
+        let view = self.view();
+        let is_busy = view.load.is_some() || view.series.waiting() > Some(WAITING_FOLLOWED);
+        let is_followed = !is_busy || self.stands_still();
+        Moment {
+            second: view.series.present().as_secs(),
+            version: is_followed.then_some(view.version),
+        }
+    }
+
     /// Whether a branch follows the clock of the screen. In a film and without a screen, only the commands
     /// of the script let time pass there.
     pub(crate) fn has_real_time(&self) -> bool {
@@ -52,13 +71,10 @@ pub(in crate::model) fn start_branch_clock(cx: &mut Context) {
     }
 }
 
-/// Tells the charts of each running cluster how much time has passed.
+/// Tells the charts of the live cluster how much time has passed. Those of a branch follow its simulator.
 pub(crate) fn extend_charts(cx: &mut Context, passed: Duration) {
-    let runs = !cx.stands_still();
-    let replay = cx.timeline.replay.as_mut().filter(|_replay| runs);
-    let live = cx.timeline.live.as_mut().filter(|live| !live.view.conditions.paused);
-    for Observed { view, .. } in replay.map(|replay| &mut replay.observed).into_iter().chain(live) {
-        view.series.wait(passed, view.conditions.slow);
+    if let Some(live) = cx.timeline.live.as_mut().filter(|live| !live.view.conditions.paused) {
+        live.view.series.wait(passed);
     }
 }
 
@@ -100,3 +116,6 @@ pub(crate) fn run_branch(cx: &mut Context) {
 
 /// The most time that a branch makes up for, after a lesson has covered it or the process was suspended.
 const LEAP_MAX: Duration = Duration::from_secs(1);
+
+/// With more waiting clients, their causes are searched only once a second.
+const WAITING_FOLLOWED: u64 = 20;

@@ -17,6 +17,7 @@ use epaxos_observe::control::stepwise::{Stepwise, TimedEvent};
 use epaxos_observe::text::time::time_word;
 use epaxos_observe::view::BreakpointHit;
 use epaxos_protocol::terms::id::ReplicaId;
+use epaxos_protocol::terms::time::Time;
 
 /// A position of a branch, replayed in a simulated cluster.
 pub struct Replay {
@@ -29,6 +30,8 @@ pub struct Replay {
     pub(crate) observed: Observed,
     /// The time of the screen up to which the branch has run. None while the user only looks at it.
     pub(crate) ran_until: Option<Duration>,
+    /// The time of the simulator up to which the charts have followed it.
+    charted_until: Time,
 }
 
 /// What the user has left in the live cluster, while a replay is shown.
@@ -46,7 +49,20 @@ impl Replay {
         cluster.take_reports();
         let observed = Observed::of(&cluster);
         let service = Service::default().with_burst_max(BURST_MAX);
-        Self { branch, at, cluster, service, observed, ran_until: None }
+        let charted_until = cluster.now();
+        Self { branch, at, cluster, service, observed, ran_until: None, charted_until }
+    }
+
+    /// Tells the charts how long the simulator has run since its last step. It may lag behind the screen's clock, or
+    /// leap ahead in a `sleep`.
+    pub(crate) fn follow_clock(&mut self) {
+        let view = &mut self.observed.view;
+        let last_step = view.replicas.iter().map(|replica| replica.now).max().unwrap_or_default();
+        let idle = self.cluster.now().since(last_step.max(self.charted_until));
+        self.charted_until = self.cluster.now();
+        if !idle.is_zero() {
+            view.series.wait(view.pace().in_real_time(idle));
+        }
     }
 
     /// Whether the cluster can continue without a timer.

@@ -6,11 +6,14 @@ use crate::model::context::Severity;
 use crate::model::jobs::AfterSeek;
 use crate::model::jobs::BranchAdvance;
 use crate::model::jobs::Job;
+use crate::model::jobs::STEPS_PER_SLICE;
 use crate::model::jobs::actions::keep_job;
 use crate::model::observed::Origin;
 use crate::model::reports::follow_replay;
 use crate::model::timeline::branches::begin_branch;
+use crate::model::timeline::breakpoints::remove_spent_breakpoint;
 use crate::model::timeline::clocks::pause_branch;
+use crate::model::timeline::comparison::show_comparison;
 use crate::model::timeline::replay::Replay;
 use crate::model::timeline::travel::go_to;
 use crate::model::timeline::travel::go_to_and_report;
@@ -19,7 +22,9 @@ use crate::model::timeline::travel::show_replay;
 use crate::model::timeline::travel::skip_steps;
 use epaxos_core::Cluster;
 use epaxos_core::script::stepping::steppable;
+use epaxos_core::timeline::experiment::Experiment;
 use epaxos_core::timeline::tree::Branch;
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_core::timeline::tree::Seek;
 use epaxos_core::timeline::what_if::WhatIf;
 use epaxos_observe::control::free_run;
@@ -80,6 +85,37 @@ pub(in crate::model) fn continue_what_if(
     };
     let message = format!("{name} is the run with this change{end}; compare lists the differences");
     cx.notify(message, Severity::Good);
+    Ok(())
+}
+
+/// Starts or continues an experiment. At its end, shows the branch and its comparison with the original.
+pub(in crate::model) fn continue_experiment(
+    cx: &mut Context,
+    mut experiment: Box<Experiment>,
+) -> Result<(), String> {
+    if !cx.timeline.run_tree.continue_experiment(&mut experiment, STEPS_PER_SLICE)? {
+        keep_job(cx, Job::Experiment(experiment));
+        return Ok(());
+    }
+    let parent = experiment.parent();
+    let original_name =
+        cx.timeline.run_tree.get(parent).map(|own| own.name.clone()).unwrap_or_default();
+    // The second of two experiments in a row has both changes.
+    let base = if parent == BranchId::MAIN {
+        String::new()
+    } else {
+        format!(", on top of {original_name}")
+    };
+    let title = format!("what-if {}{base}", experiment.change());
+    let (branch, [original, changed]) = experiment.finish();
+    let len = cx.timeline.run_tree.get(branch).map_or(0, Branch::len);
+    let view = changed.view().clone();
+    show_replay(cx, branch, len, changed);
+    show_comparison(cx, title, [parent, branch], [original.view(), &view], None);
+    let name = &cx.timeline.branch().name;
+    let way_back =
+        format!("this is {name}, with the change; switch {original_name} returns to the original");
+    cx.notify(way_back, Severity::Good);
     Ok(())
 }
 
@@ -148,6 +184,7 @@ fn advance_slice(cx: &mut Context, advance: &mut BranchAdvance) -> Result<Advanc
             return Ok(AdvanceResult::GoalMet(at));
         }
         if cx.view().breakpoint_hit != last_hit {
+            remove_spent_breakpoint(cx);
             pause_branch(cx);
             return Ok(AdvanceResult::Breakpoint);
         }
@@ -198,6 +235,3 @@ fn advance_one(cx: &mut Context, advance: &mut BranchAdvance) -> Result<bool, St
     follow_replay(cx, Origin::Branch);
     Ok(advanced)
 }
-
-/// The number of steps in one slice.
-const STEPS_PER_SLICE: u64 = 1_000;

@@ -15,6 +15,7 @@ use crate::model::reports::follow_replay;
 use crate::model::reports::report_breakpoint;
 use crate::model::selection::Selection;
 use crate::model::timeline::breakpoints::bring_breakpoints;
+use crate::model::timeline::breakpoints::remove_spent_breakpoint;
 use crate::model::timeline::breakpoints::set_breakpoints;
 use crate::model::timeline::replay::{Covered, Replay};
 use epaxos_core::sim::cluster::SimulatedCluster;
@@ -139,6 +140,7 @@ fn replay_next_step(cx: &mut Context) -> Result<(), String> {
     cx.timeline.stopped = None;
     if hit.is_some() {
         report_breakpoint(cx);
+        remove_spent_breakpoint(cx);
     }
     Ok(())
 }

@@ -11,8 +11,7 @@ use crate::cells::text;
 use crate::model::context::Context;
 use crate::model::showing::Showing;
 use crate::panes::charts::marks::{self, LabelRow, Placed};
-use crate::panes::charts::scale::LABELS;
-use crate::widgets::draw::draw_lines;
+use crate::panes::charts::scale::{LABELS, VALUES};
 use crate::widgets::draw::offers::columns;
 use crate::widgets::frame::Frame;
 use epaxos_core::timeline::tree::BranchId;
@@ -45,7 +44,7 @@ impl<'a> TimeAxis<'a> {
     }
 
     fn spanning(series: &'a Series, chart: Rect) -> Self {
-        let plot = split(chart, LABELS).1;
+        let plot = split(split(chart, chart.width.saturating_sub(VALUES)).0, LABELS).1;
         let width = u64::from(plot.width);
         let present = series.last_second();
         let each = (width / (present + 1).clamp(SECONDS_MIN, Series::SECONDS_KEPT / 2)).max(1);
@@ -73,7 +72,12 @@ impl<'a> TimeAxis<'a> {
         self.columns(second).start + (self.each - 1) / 2
     }
 
-    /// Draws a sign from the middle of a second on, without the colours of the bar behind it.
+    /// Returns the distance of a part of a second from the left end of the plot, in columns. A column has two dots.
+    pub(crate) fn place(&self, second: u64, part: f64) -> f64 {
+        f64::from(self.columns(second).start - self.left) + part * (f64::from(self.each) - 0.5)
+    }
+
+    /// Draws a sign from the middle of a second on.
     pub(crate) fn put(&self, frame: &mut Frame, second: u64, y: u16, sign: &str, style: Style) {
         let x = self.middle(second);
         let room = self.columns(self.span.end).start - x;
@@ -82,20 +86,14 @@ impl<'a> TimeAxis<'a> {
 
     /// Returns a chart without its labels.
     pub(crate) fn plot(&self, chart: Rect) -> Rect {
-        split(chart, self.left - chart.x).1
+        let right = self.columns(self.span.end).start;
+        split(split(chart, right - chart.x).0, self.left - chart.x).1
     }
 
     /// Returns the number of steps up to the end of the second in a column.
     pub(crate) fn steps_at(&self, x: u16) -> Option<u64> {
         let second = self.span.start + u64::from(x.checked_sub(self.left)? / self.each);
         Some(self.series.steps_until(second))
-    }
-
-    /// Says why a chart is empty.
-    pub(crate) fn note(&self, frame: &mut Frame, chart: Rect, note: &str, cx: &Context) {
-        let plot = self.plot(chart);
-        let lines = text::wrap(note, usize::from(plot.width)).into_iter();
-        draw_lines(frame, plot, lines.map(|line| Line::styled(line, cx.theme().dim())).collect());
     }
 
     /// Draws the times and the marks. If they share one row, the marks come first.

@@ -1,13 +1,14 @@
 //! The present figures, each with the time over which it counts.
 
 use std::borrow::Cow;
+use std::ops::Range;
 use std::time::Duration;
 
 use ratatui::text::{Line, Span};
 
 use crate::cells::theme::Theme;
 use crate::model::context::Context;
-use crate::panes::charts::commands;
+use crate::panes::charts::paths;
 use crate::panes::charts::scale::{micros, short_time};
 use epaxos_analysis::explain::Obstacle;
 use epaxos_observe::metrics::series::{LONG_WAIT, Series, Stage, Tally};
@@ -19,8 +20,8 @@ pub(crate) struct Figures<'a> {
     cx: &'a Context,
     /// The time over which the rates count.
     span: Duration,
-    /// The answers and the commits of that time. `None` if the monitor may have missed some.
-    counts: Option<[u64; 2]>,
+    /// What has happened in that time.
+    recent: Tally,
     /// What the latencies and the shares count.
     tally: Cow<'a, Tally>,
     /// The name of their period, if it is not that of the rates.
@@ -37,9 +38,7 @@ impl<'a> Figures<'a> {
         let obstacle = is_stalled.then(|| Obstacle::of(cx.view())).flatten();
         // A mean over many seconds would hide a stall.
         let (span, recent) = last(series, if obstacle.is_some() { 2 } else { SECONDS });
-        let counts = [Stage::Answer, Stage::Commit(None)].map(|stage| recent.reached(stage));
-        let counts = (!recent.is_partial).then_some(counts);
-        let usual = if obstacle.is_some() { last(series, SECONDS).1 } else { recent };
+        let usual = if obstacle.is_some() { last(series, SECONDS).1 } else { recent.clone() };
         let timed = usual.timed(Stage::Answer).min(usual.timed(Stage::Commit(None)));
         let is_few = timed < FEW && usual.committed() < series.total().committed();
         let (tally, period) = if is_few {
@@ -47,7 +46,7 @@ impl<'a> Figures<'a> {
         } else {
             (Cow::Owned(usual), obstacle.is_some().then_some("last 10s"))
         };
-        Self { cx, span, counts, tally, period, obstacle }
+        Self { cx, span, recent, tally, period, obstacle }
     }
 
     /// Returns the line that asks why clients wait.
@@ -87,8 +86,7 @@ impl<'a> Figures<'a> {
         let style = if self.obstacle.is_some() { theme.bad() } else { theme.strong() };
         let figure =
             |value, name: &'static str| Line::from(vec![Span::styled(value, style), name.into()]);
-        let [answers, _] = self.rates();
-        let mut rate = figure(answers, " answers/s");
+        let mut rate = figure(self.rate(Stage::Answer), " answers/s");
         if has_span {
             rate.spans.insert(0, period(&self.last_seconds(), theme));
         }
@@ -136,35 +134,66 @@ impl<'a> Figures<'a> {
         format!("last {seconds}s")
     }
 
-    /// Returns the answers and the commits per second.
-    fn rates(&self) -> [String; 2] {
-        let view = self.cx.view();
-        let rate = |count| ratio(count * 1_000_000, micros(self.span));
-        match self.counts {
-            None => ["?", "?"].map(String::from),
-            // Of another implementation, the monitor sees only the answers to its own clients.
-            Some([0, commits]) if view.config.external && commits > 0 => {
-                ["?".into(), rate(commits)]
-            }
-            // The time of the charts stands still, and that of the clients does not.
-            Some(_) if view.conditions.paused && self.obstacle.is_some() => [0, 0].map(rate),
-            Some(counts) => counts.map(rate),
+    /// Returns how many commands reach a stage per second.
+    pub(super) fn rate(&self, stage: Stage) -> String {
+        // Of another implementation, the monitor sees only the answers to its own clients.
+        let is_unseen = self.cx.view().config.external
+            && stage == Stage::Answer
+            && self.recent.reached(stage) == 0
+            && self.recent.committed() > 0;
+        if self.recent.is_partial || is_unseen {
+            return "?".to_owned();
         }
+        ratio(self.count(stage) * 1_000_000, micros(self.span))
     }
 
-    pub(super) fn fast_share(&self) -> Option<String> {
+    /// Returns that rate without its fraction.
+    pub(super) fn whole_rate(&self, stage: Stage) -> u64 {
+        self.count(stage) * 1_000_000 / micros(self.span)
+    }
+
+    fn count(&self, stage: Stage) -> u64 {
+        // The time of the charts stands still, and that of the clients does not.
+        let is_stopped = self.cx.view().conditions.paused && self.obstacle.is_some();
+        if is_stopped { 0 } else { self.recent.reached(stage) }
+    }
+
+    /// Returns a percentile of the latency, in microseconds.
+    pub(super) fn latency(&self, percent: u64, stage: Stage) -> Option<u64> {
+        self.tally.percentile(percent, stage)
+    }
+
+    fn fast_share(&self) -> Option<String> {
         self.tally.fast_percent().map(|percent| format!("{percent}%"))
     }
 
+    /// Returns the share of the fast path, and what each path takes, the fullest form first.
+    pub(super) fn medians_caption(&self) -> impl Iterator<Item = Line<'static>> {
+        let style = paths::style(Path::Fast, self.cx.theme());
+        let share =
+            self.fast_share().map(|share| Span::styled(format!("{share} fast path"), style));
+        let medians = self.medians();
+        let with_medians = share.clone().filter(|_share| !medians.is_empty()).map(|share| {
+            let heading = Span::styled("   commit p50:", self.cx.theme().dim());
+            [share, heading].into_iter().chain(medians).collect()
+        });
+        with_medians.into_iter().chain(share.map(Line::from))
+    }
+
     /// Returns the median commit latency of each path.
-    pub(super) fn medians(&self) -> Vec<Span<'static>> {
+    fn medians(&self) -> Vec<Span<'static>> {
         let span = |path| {
             let median = short_time(self.tally.latency(50, Some(path))?);
-            let text = format!("  {} {median}", commands::name(path));
-            Some(Span::styled(text, commands::style(path, self.cx.theme())))
+            let text = format!("  {} {median}", paths::name(path));
+            Some(Span::styled(text, paths::style(path, self.cx.theme())))
         };
         Path::ALL.into_iter().filter_map(span).collect()
     }
+}
+
+pub(super) fn stall_label(stall: &Range<Duration>) -> String {
+    let length = short_time(micros(stall.end.saturating_sub(stall.start)));
+    format!("from {}s: no answer for {length}", stall.start.as_secs())
 }
 
 fn period(name: &str, theme: Theme) -> Span<'static> {
@@ -181,7 +210,7 @@ fn last(series: &Series, seconds: u64) -> (Duration, Tally) {
 pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     let figures = Figures::of(cx);
     let mut lines = figures.lines(u16::MAX);
-    let [_, rate] = figures.rates();
+    let rate = figures.rate(Stage::Commit(None));
     let mut commits = Line::from(format!("{}: {rate} commits/s", figures.last_seconds()));
     if let Some(share) = figures.fast_share() {
         let period = figures.period.map(|name| format!("{name}: ")).unwrap_or_default();
@@ -191,7 +220,7 @@ pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     commits.extend((!medians.is_empty()).then(|| Span::raw("   commit p50:")));
     commits.extend(medians);
     lines.push(commits);
-    lines.extend(cx.view().series.stalls().map(|stall| commands::label(&stall).into()));
+    lines.extend(cx.view().series.stalls().map(|stall| stall_label(&stall).into()));
     lines.extend(savings(cx).next());
     lines.iter().map(ToString::to_string).collect()
 }

@@ -1,144 +1,106 @@
-//! The chart of the latency: the median commit of each second, and the longest wait of a client.
-
-use std::time::Duration;
+//! The chart of the latency: the median and the tail of the answers, and the median of their commits.
 
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Sparkline;
 
 use crate::model::context::Context;
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::figures::Figures;
-use crate::panes::charts::scale::{EIGHTHS, Scale, micros, round_time, short_time};
+use crate::panes::charts::plot::{self, Curve};
+use crate::panes::charts::scale::{Scale, micros, round_time, short_time};
 use crate::widgets::frame::Frame;
-use epaxos_observe::metrics::series::{LONG_WAIT, Stage};
+use epaxos_observe::metrics::series::{LONG_WAIT, Stage, Tally};
 use epaxos_protocol::terms::instance::Phase;
 
-/// The latencies of one second.
-struct Sample {
-    second: u64,
-    median: Option<u64>,
-    /// It includes the clients that still wait, so that a stall shows while it lasts.
-    longest: Option<u64>,
-    /// Whether commands were committed, or may have been.
-    is_busy: bool,
-}
-
-/// Draws the chart, and returns its heading, the fullest form first.
+/// Draws the chart, and returns its heading.
 pub(crate) fn render(
     frame: &mut Frame,
     chart: Rect,
     axis: &TimeAxis,
     figures: &Figures,
     cx: &Context,
-) -> Vec<Line<'static>> {
+) -> Line<'static> {
     let theme = cx.theme();
-    let sample = |second| {
-        let series = &cx.view().series;
-        let tally = series.tally(second);
-        let answered = tally.and_then(|tally| tally.percentile(100, Stage::Answer));
-        // A short wait gets its dot with its answer.
-        let is_known = tally.is_none_or(|tally| !tally.is_partial);
-        let open = series.wait_after(second).filter(|wait| is_known && *wait > LONG_WAIT);
-        Sample {
-            second,
-            median: tally.and_then(|tally| tally.latency(50, None)),
-            longest: answered.max(open.map(micros)),
-            is_busy: tally.is_some_and(|tally| tally.is_partial || tally.committed() > 0),
+    let mut heading = Line::from(Span::styled("latency", theme.strong()));
+    let percentile = |name: &str, percent, stage, style| {
+        let of_second =
+            |second| Some((second, cx.view().series.tally(second)?.percentile(percent, stage)?));
+        let present = figures.latency(percent, stage);
+        Curve {
+            label: present.map(|time| (format!("{name} {}", short_time(time)), time)),
+            style,
+            values: axis.seconds().filter_map(of_second).collect(),
         }
     };
-    let samples: Vec<_> = axis.seconds().map(sample).collect();
-    let peak = samples.iter().filter_map(|sample| sample.longest).max();
-    let most = match samples.iter().map(|sample| sample.median).fold(peak, Ord::max) {
-        Some(most @ 1..) if !chart.is_empty() => most,
-        _ => {
-            axis.note(frame, chart, why_empty(&samples, cx), cx);
-            return vec![Line::styled("latency", theme.strong())];
-        }
+    let curves = [
+        percentile("p99", 99, Stage::Answer, theme.tail()),
+        percentile("p50", 50, Stage::Answer, theme.phase(Phase::Executed)),
+        oldest_client(axis, cx),
+        percentile("commit", 50, Stage::CommitOfAnswer, theme.phase(Phase::Committed)),
+    ];
+    let Some(most @ 1..) =
+        curves.iter().filter_map(Curve::most).max().filter(|_most| !chart.is_empty())
+    else {
+        plot::note(frame, chart, why_empty(axis, cx), cx);
+        return heading;
     };
-    let scale = scale(&samples, most);
+    let scale = scale(&curves[3], most);
     scale.render(frame, chart, round_time, theme);
-    let heights = samples.iter().flat_map(|sample| {
-        let height = scale.height(sample.median.unwrap_or(0), chart.height);
-        axis.columns(sample.second).map(move |_| height)
-    });
-    let bars = Sparkline::default().data(heights).max(u64::from(chart.height) * EIGHTHS);
-    frame.render_widget(bars.style(theme.phase(Phase::Committed)), axis.plot(chart));
-    axis.render_lines(frame, chart, cx);
-    for Sample { second, median, longest, is_busy } in samples {
-        if let Some(wait @ 1..) = longest {
-            axis.put(frame, second, scale.row(wait, chart), "●", style(wait, cx));
-        } else if is_busy && median.is_none_or(|median| median == 0) {
-            let symbol = if median.is_some() { "_" } else { "?" };
-            axis.put(frame, second, chart.bottom() - 1, symbol, theme.dim());
-        }
+    plot::render(frame, chart, axis, (&curves, scale), BRIDGED, cx);
+    if matches!(scale, Scale::Logarithmic { .. }) {
+        heading.push_span(Span::styled(", log scale", theme.dim()));
     }
-    headings(peak, scale, figures, cx)
+    heading
 }
 
-/// Returns the style of a wait in microseconds. Slow motion alone does not make it long.
-fn style(wait: u64, cx: &Context) -> Style {
-    let is_long = cx.view().conditions.slow.on_clocks(Duration::from_micros(wait)) > LONG_WAIT;
-    if is_long { cx.theme().bad() } else { cx.theme().phase(Phase::Executed) }
+/// Returns the long waits of clients without an answer, so that a stall shows while it lasts.
+fn oldest_client(axis: &TimeAxis, cx: &Context) -> Curve {
+    let series = &cx.view().series;
+    // Slow motion alone does not make a wait long.
+    let long = cx.view().conditions.slow.in_real_time(LONG_WAIT);
+    let of_second = |second| {
+        let is_known = series.tally(second).is_none_or(|tally| !tally.is_partial);
+        let wait = series.wait_after(second).filter(|wait| is_known && *wait > long)?;
+        Some((second, micros(wait)))
+    };
+    let values: Vec<_> = axis.seconds().filter_map(of_second).collect();
+    let present = values.last().filter(|(second, _)| second == axis.seconds().end());
+    let label = match (present, values.last()) {
+        (Some((_, wait)), _) => Some((format!("waiting {}", short_time(*wait)), *wait)),
+        (None, last) => last.map(|(_, wait)| ("waiting".to_owned(), *wait)),
+    };
+    Curve { label, style: cx.theme().bad(), values }
 }
 
 /// A timeout takes hundreds of times as long as a round trip. Only a logarithmic scale shows both.
-fn scale(samples: &[Sample], most: u64) -> Scale {
-    let medians = samples.iter().filter_map(|sample| sample.median);
-    let least = medians.filter(|median| *median > 0).min().unwrap_or(most.div_ceil(2));
+fn scale(lowest: &Curve, most: u64) -> Scale {
+    let times = lowest.values.iter().map(|(_, time)| *time).filter(|time| *time > 0);
+    let least = times.min().unwrap_or(most.div_ceil(2));
     if most / least >= LOGARITHMIC_FROM {
         Scale::around(least, most)
     } else {
-        // A steady latency fills half of the chart.
+        // A steady latency lies in the middle of the chart.
         Scale::up_to(most.max(least.saturating_mul(2)))
     }
 }
 
-fn why_empty(samples: &[Sample], cx: &Context) -> &'static str {
+fn why_empty(axis: &TimeAxis, cx: &Context) -> &'static str {
+    let any = |test: fn(&Tally) -> bool| {
+        axis.seconds().filter_map(|second| cx.view().series.tally(second)).any(test)
+    };
     if cx.view().config.external {
         "The latencies of another implementation are unknown."
-    } else if samples.iter().any(|sample| sample.median.is_some()) {
+    } else if any(|tally| tally.timed(Stage::Answer) > 0) {
         "Simulated messages take no time. Try slow, or delay 5ms."
-    } else if samples.iter().any(|sample| sample.is_busy) {
+    } else if any(|tally| tally.is_partial || tally.reached(Stage::Answer) > 0) {
         "Unknown: the commands were open in a pause, or began unseen."
     } else {
         ""
     }
 }
 
-fn headings(
-    peak: Option<u64>,
-    scale: Scale,
-    figures: &Figures,
-    cx: &Context,
-) -> Vec<Line<'static>> {
-    let theme = cx.theme();
-    let medians = figures.medians();
-    let dots = style(peak.unwrap_or(0), cx);
-    let peak = peak.map_or("-".to_owned(), short_time);
-    let forms = [
-        ("latency  ", "longest wait for an answer, peak", "commit p50", true, "  log scale"),
-        ("latency  ", "longest wait", "commit p50", true, "  log"),
-        ("", "longest wait", "commit", true, "  log"),
-        ("latency  ", "longest wait", "commit p50", false, "  log"),
-        ("latency  ", "max", "p50", false, ""),
-    ];
-    let is_logarithmic = matches!(scale, Scale::Logarithmic { .. });
-    let heading = |(title, dot, bar, has_medians, logarithmic)| {
-        let mut line = Line::from(vec![
-            Span::styled(title, theme.strong()),
-            Span::styled(format!("● {dot} {peak}"), dots),
-            Span::styled(format!("  ■ {bar}"), theme.phase(Phase::Committed)),
-        ]);
-        if has_medians {
-            line.extend(medians.iter().cloned());
-        }
-        line.extend(is_logarithmic.then(|| Span::styled(logarithmic, theme.dim())));
-        line
-    };
-    forms.map(heading).into_iter().chain([Line::styled("latency", theme.strong())]).collect()
-}
-
 /// The ratio of the longest to the shortest latency.
 const LOGARITHMIC_FROM: u64 = 10;
+
+/// A light load leaves this many seconds without an answer.
+const BRIDGED: u64 = 2;

@@ -13,8 +13,11 @@ pub(crate) use epaxos_observe::text::time::short_time;
 /// The columns to the left of a chart.
 pub(crate) const LABELS: u16 = 6;
 
-/// The parts of a row that a bar can fill.
-pub(crate) const EIGHTHS: u64 = 8;
+/// The columns to its right, for the present values.
+pub(crate) const VALUES: u16 = 15;
+
+/// The dots of a Braille cell, from top to bottom.
+const DOTS: u16 = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scale {
@@ -30,9 +33,9 @@ impl Scale {
         Self::Linear(round_up(most))
     }
 
-    /// Returns the logarithmic scale on which both values have a bar.
+    /// Returns the logarithmic scale that includes both values.
     pub(crate) fn around(least: u64, most: u64) -> Self {
-        Self::Logarithmic { low: round_up(least / 3), high: round_up(most) }
+        Self::Logarithmic { low: round_up(least / 2), high: round_up(most) }
     }
 
     pub(crate) fn top(self) -> u64 {
@@ -40,28 +43,27 @@ impl Scale {
         top
     }
 
-    /// Returns the height of a value in eighths of a row. Only zero has none.
-    #[expect(
-        clippy::cast_precision_loss,
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "a chart has few rows"
-    )]
-    pub(crate) fn height(self, value: u64, rows: u16) -> u64 {
-        let full = (u64::from(rows) * EIGHTHS) as f64;
-        let height = match self {
-            Self::Linear(top) => full * value as f64 / top as f64,
+    /// Returns the height of a value, from 0 to 1.
+    #[expect(clippy::cast_precision_loss, reason = "a chart has few dots")]
+    pub(crate) fn share(self, value: u64) -> f64 {
+        let share = match self {
+            Self::Linear(top) => value as f64 / top as f64,
             Self::Logarithmic { low, high } => {
-                full * (value as f64 / low as f64).log(high as f64 / low as f64)
+                (value as f64 / low as f64).log(high as f64 / low as f64)
             }
         };
-        (height.round() as u64).max(u64::from(value > 0))
+        share.clamp(0.0, 1.0)
     }
 
-    /// Returns the row of a chart in which the bar of a value ends.
+    /// Returns the row of a chart that has the dot of a value.
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "a share is from 0 to 1"
+    )]
     pub(crate) fn row(self, value: u64, chart: Rect) -> u16 {
-        let below = self.height(value, chart.height).saturating_sub(1) / EIGHTHS;
-        (chart.bottom() - 1).saturating_sub(u16::try_from(below).unwrap_or(u16::MAX)).max(chart.y)
+        let dots = f64::from(chart.height) * f64::from(DOTS) - 1.0;
+        chart.y + ((1.0 - self.share(value)) * dots).round() as u16 / DOTS
     }
 
     /// Draws the labels. Of two in one row, the end of the scale stays.
@@ -69,7 +71,7 @@ impl Scale {
         self,
         frame: &mut Frame,
         chart: Rect,
-        notation: fn(u64) -> String,
+        notation: impl Fn(u64) -> String,
         theme: Theme,
     ) {
         let (mut values, ends) = match self {
@@ -107,4 +109,4 @@ pub(crate) fn round_time(micros: u64) -> String {
 }
 
 /// In a lower chart, a row spans too much of the scale to have a label between the ends.
-const ROWS_FOR_MIDDLE: u16 = 6;
+const ROWS_FOR_MIDDLE: u16 = 5;

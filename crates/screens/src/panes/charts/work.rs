@@ -3,24 +3,18 @@
 //! Each kind is a column, so that the charts keep their height when a fault brings new kinds.
 
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::cells::text;
 use crate::model::context::Context;
+use crate::panes::charts::figures::whole_run;
 use crate::widgets::draw::phases::kind_style;
 use crate::widgets::draw::{counts, draw_lines};
 use crate::widgets::frame::Frame;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::instance::Phase;
 use epaxos_protocol::terms::message::MessageKind;
-
-/// The rows for which the table has room.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Rows {
-    /// The sums, and one row with the commands of all replicas.
-    Folded,
-    Replicas,
-    Both,
-}
 
 /// The messages of one kind, or of several.
 struct Column {
@@ -40,16 +34,13 @@ impl Column {
 }
 
 /// Draws the table, and returns the headings of the messages.
-pub(crate) fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) -> Line<'static> {
+pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) -> Line<'static> {
     let theme = cx.theme();
     let led = counts::led(cx.view());
     let led_texts: Vec<_> = led.iter().map(|count| counts::text(*count, DIGITS_MAX + 1)).collect();
     let led_width = text::column(&led_texts, 0);
     let mut names = vec![Span::styled(" all", theme.strong())];
-    names.extend(cx.view().ids().map(|id| {
-        let style = if cx.view().replica(id).is_available() { theme.strong() } else { theme.bad() };
-        Span::styled(format!(" {id} "), style)
-    }));
+    names.extend(cx.view().ids().map(|id| Span::styled(format!(" {id} "), name_style(id, cx))));
 
     let room = usize::from(area.width).saturating_sub(NAME + led_width + 1);
     let columns = message_columns(room, cx);
@@ -73,18 +64,31 @@ pub(crate) fn render(frame: &mut Frame, area: Rect, rows: Rows, cx: &Context) ->
         line.extend(columns.iter().map(|column| cell(column, &column.cells[row])));
         line
     };
-    let replicas = 1..names.len();
-    let lines = match rows {
-        Rows::Folded => {
-            let each = replicas
-                .flat_map(|row| [names[row].clone(), format!("{} ", led_texts[row]).into()]);
-            vec![line(0), each.collect()]
-        }
-        Rows::Replicas => replicas.map(line).collect(),
-        Rows::Both => replicas.chain([0]).map(line).collect(),
-    };
-    draw_lines(frame, area, lines);
+    draw_lines(frame, area, (1..names.len()).chain([0]).map(line).collect());
     columns.iter().map(|column| cell(column, &column.heading)).collect()
+}
+
+/// Returns the commands that each replica has led as one line, the fullest form first.
+pub(crate) fn led_captions(cx: &Context) -> [Line<'static>; 3] {
+    let theme = cx.theme();
+    let led = counts::led(cx.view());
+    let of_replica = |(id, count): (ReplicaId, &Option<u64>)| {
+        [
+            Span::styled(format!(" {id} "), name_style(id, cx)),
+            counts::text(*count, DIGITS + 1).into(),
+        ]
+    };
+    let spans: Vec<_> = cx.view().ids().zip(&led[1..]).flat_map(of_replica).collect();
+    [
+        format!("commands led, {}:", whole_run(cx)),
+        format!("led, {}:", whole_run(cx)),
+        "led:".to_owned(),
+    ]
+    .map(|title| [Span::styled(title, theme.dim())].into_iter().chain(spans.clone()).collect())
+}
+
+fn name_style(id: ReplicaId, cx: &Context) -> Style {
+    if cx.view().replica(id).is_available() { cx.theme().strong() } else { cx.theme().bad() }
 }
 
 fn width(columns: &[Column]) -> usize {

@@ -1,17 +1,16 @@
 //! The requests that the list shows, and the cells of each.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 use crate::cells::text;
-use epaxos_analysis::explain::part_summary;
-use epaxos_observe::metrics::series::{Request, RequestKey};
+use epaxos_analysis::explain;
+use epaxos_observe::metrics::series::{Request, SLOWEST_KEPT};
 use epaxos_observe::network::fields::EventFields;
 use epaxos_observe::network::query::Query;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::text::time::short_duration;
 use epaxos_observe::view::View;
-use epaxos_observe::view::wait::main_part;
+use epaxos_observe::view::wait::sums;
 
 /// Which requests come first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,31 +36,70 @@ impl Order {
     }
 }
 
-/// Returns the requests that the monitor keeps. Of very many open ones, it takes those at both ends.
-pub(super) fn kept(view: &View) -> BTreeMap<RequestKey, &Request> {
-    let series = &view.series;
-    let open = series.open_requests().take(OPEN_MAX);
-    let open = open.chain(series.open_requests().rev().take(OPEN_MAX));
-    let all = open.chain(series.slowest_requests()).chain(series.latest_requests());
-    all.map(|request| (request.key(), request)).collect()
+/// Why a request has waited.
+#[derive(Clone, Debug)]
+pub(super) struct Causes {
+    /// The main cause in words.
+    pub main: String,
+    /// The names of all its roots.
+    roots: Vec<&'static str>,
 }
 
-/// Returns the kept requests that match a filter, in order. Words also match the `cause` of a request.
+impl Causes {
+    pub(super) fn of(view: &View, request: &Request) -> Self {
+        if let Some(failure) = request.end.filter(|end| !end.is_answered) {
+            let wait = short_duration(failure.wait.unwrap_or_default());
+            let main = format!("its replica {} failed after {wait}", request.at);
+            return Self { main, roots: Vec::new() };
+        }
+        let parts = view.critical_path(request);
+        let roots = sums(parts.iter()).into_iter().map(|(root, _)| root.name()).collect();
+        Self { main: explain::main_cause(&parts), roots }
+    }
+}
+
+/// Returns the requests that the monitor keeps. Of very many open ones, it takes those at both ends.
+pub(super) fn kept(view: &View) -> impl Iterator<Item = &Request> {
+    let series = &view.series;
+    let newer = series.open_requests().rev();
+    let count =
+        usize::try_from(series.request_count() - series.ended_count()).unwrap_or(usize::MAX);
+    let newest = newer.take(count.saturating_sub(OPEN_MAX).min(OPEN_MAX));
+    series.open_requests().take(OPEN_MAX).chain(newest).chain(series.ended_requests())
+}
+
+/// Returns the kept requests that match a filter, in order. Words also match the `causes` of a request.
 pub(super) fn listed<'a>(
     view: &'a View,
     order: Order,
     filter: &Query,
-    cause: impl Fn(&Request) -> String,
+    causes: impl Fn(&Request) -> Causes,
 ) -> Vec<&'a Request> {
     let matches = |request: &&Request| {
-        let words = || format!("{} {}", cells(view, request).join(" "), cause(request));
-        filter.matches(&EventFields::of_request(request), words)
+        let words = || {
+            let Causes { main, roots } = causes(request);
+            format!("{} {main} {}", cells(view, request).join(" "), roots.join(" "))
+        };
+        filter.is_empty() || filter.matches(&EventFields::of_request(request, view), words)
     };
-    let mut requests: Vec<_> = kept(view).into_values().rev().filter(matches).collect();
+    let mut requests: Vec<_> = kept(view).filter(matches).collect();
+    requests.sort_by_key(|request| Reverse((request.first_step, &request.command.request)));
     if order == Order::Slowest {
         requests.sort_by_key(|request| Reverse(request.wait(view.series.present())));
     }
     requests
+}
+
+/// Says which requests the monitor has kept. `None` if it has them all.
+pub(super) fn what_is_kept(view: &View) -> Option<String> {
+    let series = &view.series;
+    let latest = series.latest_requests().len();
+    let ended = (series.ended_count() > latest as u64)
+        .then(|| format!("the last {latest} requests, and the {SLOWEST_KEPT} slowest of the run"));
+    let open = (series.waiting() > Some(2 * OPEN_MAX as u64))
+        .then(|| format!("the {OPEN_MAX} oldest and newest that wait"));
+    let parts: Vec<_> = ended.into_iter().chain(open).collect();
+    (!parts.is_empty()).then(|| format!("kept: {}", parts.join("; ")))
 }
 
 /// The titles of [`cells`], and of the cause.
@@ -85,16 +123,6 @@ pub(super) fn cells(view: &View, request: &Request) -> [String; 6] {
     ]
 }
 
-/// Returns the cause of the main part of a request's wait.
-pub(super) fn main_cause(view: &View, request: &Request) -> String {
-    if let Some(failure) = request.end.filter(|end| !end.is_answered) {
-        let wait = short_duration(failure.wait.unwrap_or_default());
-        return format!("its replica {} failed after {wait}", request.at);
-    }
-    let parts = view.critical_path(request);
-    main_part(&parts).map(|index| part_summary(&parts[index])).unwrap_or_default()
-}
-
 /// Counts the listed requests, and those that wait.
 pub(super) fn summary(view: &View, listed: usize) -> String {
     let all = view.series.request_count();
@@ -108,7 +136,7 @@ pub(super) fn summary(view: &View, listed: usize) -> String {
 pub(crate) fn as_text(view: &View, filter: &Query) -> Vec<String> {
     let mut lines = Vec::new();
     for order in [Order::Slowest, Order::Newest] {
-        let requests = listed(view, order, filter, |request| main_cause(view, request));
+        let requests = listed(view, order, filter, |request| Causes::of(view, request));
         let shown = &requests[..requests.len().min(PRINTED_MAX)];
         lines.push(format!("Clients, {}: {}", order.name(), summary(view, shown.len())));
         lines.extend(shown.iter().map(|request| format!("  {}", sentence(view, request))));
@@ -116,18 +144,19 @@ pub(crate) fn as_text(view: &View, filter: &Query) -> Vec<String> {
             break;
         }
     }
+    lines.extend(what_is_kept(view));
     lines
 }
 
 /// Returns a row as one line, in which each cell has its title.
 pub(super) fn sentence(view: &View, request: &Request) -> String {
     let [command, others @ ..] = cells(view, request);
-    let others = others.into_iter().chain([main_cause(view, request)]).zip(&TITLES[1..]);
+    let others = others.into_iter().chain([Causes::of(view, request).main]).zip(&TITLES[1..]);
     let filled = others.filter(|(cell, _)| !cell.is_empty());
     let named: Vec<_> = filled.map(|(cell, title)| format!("{title} {cell}")).collect();
     format!("{command}: {}", named.join(", "))
 }
 
-const OPEN_MAX: usize = 100;
+const OPEN_MAX: usize = 200;
 
 const PRINTED_MAX: usize = 10;

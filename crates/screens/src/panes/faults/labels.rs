@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use crate::model::context::Context;
 use crate::model::faults::is_faulty;
 use crate::widgets::draw::reason;
-use epaxos_core::script::words::delay_word;
 use epaxos_observe::network::filter::Filter;
 use epaxos_observe::network::links::{Delay, LinkId};
 use epaxos_observe::text::count::counted;
@@ -154,5 +153,5 @@ fn longer(late: Delay) -> String {
 }
 
 fn range(late: Delay) -> String {
-    delay_word(late).replace("..", " to ")
+    late.to_string().replace("..", " to ")
 }

@@ -11,14 +11,14 @@ use epaxos_observe::metrics::series::Stage;
 use epaxos_observe::text::count::noun;
 use epaxos_protocol::terms::instance::Path;
 
-/// The rows of the latencies.
-const STAGES: [(&str, Stage); 6] = [
-    ("answer latency", Stage::Answer),
-    ("commit latency", Stage::Commit(None)),
-    ("  fast path", Stage::Commit(Some(Path::Fast))),
-    ("  slow path", Stage::Commit(Some(Path::Slow))),
-    ("  recovered", Stage::Commit(Some(Path::Recovery))),
-    ("execute latency", Stage::Execution),
+/// The rows of the latencies, each with what it counts. The first two count the same commands.
+const STAGES: [(&str, Stage, &str); 6] = [
+    ("answer latency", Stage::Answer, "command"),
+    ("commit latency", Stage::CommitOfAnswer, "command"),
+    ("execute latency", Stage::Execution, "command"),
+    ("fast path", Stage::Commit(Some(Path::Fast)), "commit"),
+    ("slow path", Stage::Commit(Some(Path::Slow)), "commit"),
+    ("recovered", Stage::Commit(Some(Path::Recovery)), "commit"),
 ];
 
 /// Returns the table. Every replica executes each component, so the sizes are those of one replica.
@@ -46,10 +46,10 @@ pub(crate) fn lines(cx: &Context) -> Vec<Line<'static>> {
     };
 
     let total = cx.view().series.total();
-    for (name, stage) in STAGES {
+    for (name, stage, counted) in STAGES {
         let count = total.reached(stage);
         let at = |percent| total.percentile(percent, stage).map_or("-".to_owned(), text::micros);
-        row(name, count, &noun(&count, "command"), &PERCENTS.map(u64::from).map(at), "");
+        row(name, count, &noun(&count, counted), &PERCENTS.map(u64::from).map(at), "");
     }
     let untimed = total.committed() - total.timed(Stage::Commit(None));
     row("untimed", untimed, &noun(&untimed, "commit"), &[], "open in a pause, or begun unseen");

@@ -191,7 +191,9 @@ fn the_views_show_a_cycle_in_the_present_and_its_beginning_in_the_past() {
     let log = "2 instances\n  R0.0 put x 1: executed\n  R4.0 put x 2: executed";
     assert_eq!(user.enter("logs").matches(log).count(), 5);
     let metrics = user.enter("metrics");
-    assert!(metrics.contains(" 0% fast path") && metrics.contains("slow path          2 commands"));
+    assert!(
+        metrics.contains(" 0% fast path") && metrics.contains("slow path            2 commits")
+    );
     user.enter("goto #0");
     assert!(user.enter("logs").contains("R0.0 put x 1: pre-accepted\nLog of R1: 0 instances"));
     assert!(user.enter("trace").ends_with("#0 R0 → R2 PreAccept R0.0 seq=1 deps={} [R0-1]"));
@@ -228,10 +230,10 @@ fn metrics_counts_a_commit_before_its_answer() {
     let mut user = pipe();
     user.enter("delay 1ms; hold kind=Commit; put x 1 @R1; put x 2; put x 3");
     let text = user.enter("metrics").split_whitespace().collect::<Vec<_>>().join(" ");
-    for part in ["2 waiting up to", "answer latency 1 command", "commit latency 3 commands"] {
+    for part in ["2 waiting up to", "answer latency 1 command", "commit latency 1 command "] {
         assert!(text.contains(part), "{part}\n{text}");
     }
-    assert!(text.contains("slows 2 ") && text.contains("slow path 2 commands"), "{text}");
+    assert!(text.contains("slows 2 ") && text.contains("slow path 2 commits"), "{text}");
 }
 
 #[test]

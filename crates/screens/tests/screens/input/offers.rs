@@ -305,11 +305,11 @@ fn only_a_choice_answers_a_question() {
 
 #[test]
 fn a_hint_names_the_key_that_works_now() {
-    let mut user = User::new(LARGE);
+    let mut user = User::new(crate::SMALL);
     user.press("4");
-    assert!(user.text().contains("  Tab numbers"), "{}", user.text());
+    assert!(user.text().contains(" Tab numbers"), "{}", user.text());
     user.press(":");
-    assert!(user.text().contains("  Esc Tab numbers"), "{}", user.text());
+    assert!(user.text().contains(" Esc Tab numbers"), "{}", user.text());
 }
 
 #[test]

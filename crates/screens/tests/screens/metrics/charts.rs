@@ -21,7 +21,7 @@ fn charts_need_neither_colour_nor_unicode() {
         (1..4).for_each(|second| user.tick(second));
         let text = user.text();
         assert!(text.is_ascii(), "{text}");
-        for part in ["* answers", "# fast", "100%", "###"] {
+        for part in ["answers 6", "100% fast path", "...", "###"] {
             assert!(text.contains(part), "{part}\n{text}");
         }
     }
@@ -38,7 +38,7 @@ fn one_put_is_one_component_also_after_a_restart() {
     for (size, _) in SIZES {
         let mut user = User::with(ScriptedCluster::after(&lines), size);
         user.press("4");
-        for empty in ["■ slow", "recovered", " Accept"] {
+        for empty in ["slow path", "recovered", " Accept"] {
             assert!(!words(&user).contains(empty), "{}", user.text());
         }
         user.press("Tab f");
@@ -59,7 +59,7 @@ fn the_numbers_of_a_batch_name_their_units() {
     let text = words(&user).replace(" │ │", "\n");
     for part in [
         "answer latency 3 commands 2.0ms",
-        "fast path 3 commands 2.0ms",
+        "fast path 3 commits 2.0ms",
         "requests all R0 R1 R2 R3 R4\n proposed 3 3 0",
         "instances led all R0 R1 R2 R3 R4\n fast path 1 1 0",
     ] {

@@ -3,6 +3,7 @@
 pub mod reading;
 mod recount;
 mod stalls;
+mod tail;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -22,6 +23,8 @@ use epaxos_testkit::monitor::viewer::Viewer;
 
 pub use reading::{Dashboard, assert_shows};
 
+/// Its charts have 72 columns.
+const WIDE: (u16, u16) = (95, 24);
 const HUGE: (u16, u16) = (200, 55);
 
 fn after(config: ClusterConfig, lines: &[&str], size: (u16, u16)) -> User {
@@ -59,13 +62,16 @@ fn one_command_shows_its_messages_and_its_latency_and_fills_no_chart() {
             &user,
             &[" 0 answers/s", "whole run: p50 2.0ms p99 2.0ms 8.0 m", " 100% ", "30s idle"],
         );
-        assert_shows(&user, &["R0 1 ■ 2/0 0/2 4/0 6/2", "R1 0 0/1 1/0 0/1 1/2"]);
+        if size == SMALL {
+            assert_shows(&user, &["commands led, whole run: R0 1 R1 0 R2 0"]);
+        } else {
+            assert_shows(&user, &["R0 1 ■ 2/0 0/2 4/0 6/2", "R1 0 0/1 1/0 0/1 1/2"]);
+        }
         assert!(!user.text().contains(" Accept"), "{}", user.text());
         let dashboard = Dashboard::of(&user);
         for chart in [&dashboard.commands, &dashboard.latency] {
-            // The dot covers a part of the first column.
-            let height = chart.eighths(1).len();
-            assert!(height > 0 && height <= chart.full() / 2, "{}", user.text());
+            let highest = chart.dots(0).iter().map(|(dot, _)| *dot).max();
+            assert!(highest > Some(0) && highest <= Some(chart.full() / 2), "{}", user.text());
         }
     }
 }
@@ -85,8 +91,10 @@ fn the_messages_per_command_show_what_thriftiness_and_batches_save() {
         assert_shows(&user, &[&format!(" {used}.0 messages per command"), &claim]);
     }
     let batch = ["batch 'put a 1' 'put b 1' 'put c 1' 'put d 1'", "settle"];
-    let user = after(ClusterConfig::new(5), &batch, SMALL);
-    assert_shows(&user, &[" 2.0 messages per command", "4.0 cmds/batch", "R0 4 "]);
+    let mut user = after(ClusterConfig::new(5), &batch, SMALL);
+    assert_shows(&user, &[" 2.0 messages per command", "R0 4 "]);
+    user.press("Tab");
+    assert_shows(&user, &["at best 8 messages, not 12; 4.0 commands/batch"]);
 }
 
 #[test]
@@ -97,10 +105,14 @@ fn every_size_has_the_figures_the_marks_and_each_replica() {
         let mut user = after(ClusterConfig::new(replicas), &run, SMALL);
         for (width, height) in [SMALL, LARGE, HUGE] {
             user.resize(width, height);
-            assert_shows(&user, &["p99", "▲ crash R1", "▲ restart R1", "PreAccept", "Commit"]);
-            assert_shows(&user, &["sent/received", "thrifty", &format!(" R{} ", replicas - 1)]);
+            let last = format!(" R{} ", replicas - 1);
+            assert_shows(&user, &["p99", "▲ crash R1", "▲ restart R1", "slowest tenth", &last]);
             let Dashboard { commands, latency, table, .. } = Dashboard::of(&user);
-            assert!(commands.full() >= 4 * 8 && latency.full() >= 3 * 8, "{}", user.text());
+            assert!(commands.full() >= 3 * 4 && latency.full() >= 5 * 4, "{}", user.text());
+            if (width, height) == SMALL {
+                continue;
+            }
+            assert_shows(&user, &["sent/received", "thrifty", "PreAccept", "Commit"]);
             let headings: Vec<_> =
                 table[0].split_whitespace().filter(|word| word.len() > 4).collect();
             assert_eq!(
@@ -116,38 +128,47 @@ fn every_size_has_the_figures_the_marks_and_each_replica() {
 fn kinds_without_room_share_a_column() {
     let run = ["hold kind=PreAcceptReply", "put x 1", "settle", "crash R0", "sleep 5s", "release"];
     let more = ["restart R0", "sleep 2s", "replace R2", "sleep 5s"];
-    let user = after(ClusterConfig::new(5), &[&run[..], &more].concat(), SMALL);
-    assert_shows(&user, &[" more ", "■ recovered"]);
+    let user = after(ClusterConfig::new(5), &[&run[..], &more].concat(), (80, 40));
+    assert_shows(&user, &[" more ", "recovered"]);
     let (_, cells) = Dashboard::of(&user).work("R1");
     let sent: u64 = cells.iter().map(|[sent, _]| sent).sum();
     assert_eq!(sent, user.view().replica(ReplicaId(1)).counters.sends_total());
 }
 
 #[test]
-fn a_rare_path_has_a_bar_with_colours_and_without() {
+fn each_line_has_its_name_and_its_value_with_colours_and_without() {
     let run = ["delay 1ms", "burst 100", "settle", "put x 1", "put x 2 @R4", "settle"];
     let mut user = after(ClusterConfig::new(5), &run, SMALL);
-    assert_eq!(Dashboard::of(&user).commands.paths(0), [15, 1, 0]);
-    user.app.settings_mut().theme = Theme::Mono;
-    assert_shows(&user, &["s slow", "0 sss "]);
-    user.app.settings_mut().theme = Theme::Dark;
-    user.app.settings_mut().ascii = true;
-    assert_shows(&user, &["# fast 99% s slow", "0 sss "]);
+    let top = Dashboard::of(&user).commands.dots(0).pop().unwrap();
+    assert_eq!(top.1.fg, Theme::Dark.good().fg);
+    for (theme, is_ascii) in [(Theme::Dark, false), (Theme::Mono, false), (Theme::Dark, true)] {
+        user.app.settings_mut().theme = theme;
+        user.app.settings_mut().ascii = is_ascii;
+        assert_shows(
+            &user,
+            &["answers 102", "slow path 1.0", "p99 2.0ms ", "commit 2.0ms", "99% fast path"],
+        );
+    }
 }
 
 #[test]
-fn no_dot_hides_the_path_of_a_single_command() {
+fn a_single_command_shows_in_a_single_column() {
     let user =
         after(ClusterConfig::new(5), &["delay 1ms", "sleep 50s", "put x 1", "settle"], SMALL);
-    assert_eq!(Dashboard::of(&user).commands.paths(50), [8, 0, 0], "{}", user.text());
+    let Dashboard { commands, latency, .. } = Dashboard::of(&user);
+    assert!(commands.passes(1, 50..51) && latency.passes(2_000, 50..51), "{}", user.text());
 }
 
 #[test]
 fn each_fault_and_each_change_has_its_mark() {
     for (lines, label) in [
         ("partition R0 R1 / R2 R3 R4; heal", "partition, heal"),
-        ("cut R0 R1; loss 10; dup 5 R1 R2", "cut, loss 10%, dup 5%"),
-        ("loss 3; delay 2ms..7ms; heal", "loss 3%, delay 7ms, no loss, no delay"),
+        ("cut R0 R1; loss 10; dup 5 R1 R2", "cut, loss 10%, dup 5% R1→R2"),
+        ("loss 3; delay 2ms..7ms; heal", "loss 3%, delay 2ms..7ms, no loss, no delay"),
+        (
+            "delay 9ms; delay 5ms R0 R1; delay 1s kind=Commit",
+            "delay 9ms, delay 5ms R0→R1, delay 1s kind=Commit",
+        ),
         ("hold kind=Commit; release; pause", "hold, release, pause"),
         ("slow; slow off; topology revisited-5", "slow 400ms, slow off, topology"),
         ("load 2/s conflict=5; load off", "load 2/s conflict=5, load off"),
@@ -160,22 +181,22 @@ fn each_fault_and_each_change_has_its_mark() {
 #[test]
 fn crowded_marks_keep_their_labels_nearby() {
     let run = ["slow 50ms", "loss 1", "put x 1", "sleep 4s", "crash R1", "sleep 4s", "crash R2"];
-    let user = after(ClusterConfig::new(5), &run, SMALL);
+    let user = after(ClusterConfig::new(5), &run, WIDE);
     assert_shows(&user, &["▲ loss +1 ▲ crash R1 ▲ crash R2"]);
     // A shortened label names the mark beside it.
     let run = ["crash R1", "sleep 2s", "restart R1", "sleep 6s", "crash R2"];
-    let user = after(ClusterConfig::new(5), &run, SMALL);
+    let user = after(ClusterConfig::new(5), &run, WIDE);
     assert_shows(&user, &["▲ ▲ restart R1 +1 ▲ crash R2"]);
 }
 
 #[test]
 fn a_click_goes_to_its_second_and_the_past_keeps_axis_and_marks() {
-    let mut viewer = with_a_crash(SMALL);
+    let mut viewer = with_a_crash(WIDE);
     let live = viewer.user.view().series.clone();
     let load = viewer.user.find("▲ load 4/s").unwrap();
     let (crash, row) = viewer.user.find("▲ crash R1").unwrap();
     // The second click leads forward, and is on the other chart.
-    for (x, y, second) in [(crash - 1, row - 1, 6), (crash, row - 6, 7)] {
+    for (x, y, second) in [(crash - 1, row - 1, 6), (crash, row - 7, 7)] {
         viewer.click(x, y);
         let view = viewer.user.view();
         assert_eq!(view.replica(ReplicaId(1)).up, second < 7);
@@ -220,15 +241,15 @@ fn skipped_seconds_are_unknown_and_cannot_be_visited() {
     user.cluster.run(&["sleep 2s", "put x 2", "settle"]);
     let reports = user.cluster.take_reports();
     user.send(ScreenEvent::Reports(reports));
-    assert_shows(&user, &["? answers/s ? waiting", "? msgs/command", "0 ????????? ", "seen steps"]);
-    let (x, y) = user.find("?????????").unwrap();
-    user.click(x + 8, y);
+    assert_shows(&user, &["? answers/s ? waiting", "? msgs/command", "0 ? ? ? ", "seen steps"]);
+    let (x, y) = user.find("? ? ?").unwrap();
+    user.click(x + 4, y);
     assert_shows(&user, &["the replay ends before that moment: the monitor skipped"]);
 }
 
 #[test]
 fn a_replica_that_was_never_reached_has_no_zeros() {
-    let mut user = after(ClusterConfig::new(5), &["pause", "put x 1"], SMALL);
+    let mut user = after(ClusterConfig::new(5), &["pause", "put x 1"], LARGE);
     let failure = Some("refused".into());
     report(&mut user, ClusterEvent::Reachability { replica: ReplicaId(4), failure });
     assert_shows(&user, &["R3 0 0/0 0/0", "R4 ? ?/? ?/?", "R4 unreachable"]);
@@ -275,13 +296,9 @@ fn the_smallest_terminal_keeps_the_figures_and_both_charts() {
     let mut user = after(ClusterConfig::new(5), &["delay 1ms", "put x 1", "settle"], (60, 16));
     for second in [0, 20] {
         user.tick(second);
-        assert_shows(&user, &["p99 2.0ms", "fast 100%", "8.0 msgs/cmd", "all 1 2/2 2/2 4/4"]);
+        assert_shows(&user, &["p99 2.0ms", "100% fast path", "8.0 msgs/cmd", "run: R0 1 R1 0"]);
         let Dashboard { commands, latency, .. } = Dashboard::of(&user);
-        assert!(
-            !commands.eighths(1).is_empty() && !latency.eighths(1).is_empty(),
-            "{}",
-            user.text()
-        );
+        assert!(!commands.dots(0).is_empty() && !latency.dots(0).is_empty(), "{}", user.text());
     }
 }
 
@@ -296,10 +313,7 @@ fn messages_that_show_no_instance_give_no_zeros() {
             step.effects.retain(|effect| entry.id < first_bare || effect.event().is_none());
             report(&mut user, ClusterEvent::Step(step.into()));
         }
-        assert_shows(
-            &user,
-            &["? answers/s ? waiting p50 ? p99 ? ? m", "0 ??? ", "R0 ? 2/0 0/2 4/0"],
-        );
+        assert_shows(&user, &["? answers/s ? waiting p50 ? p99 ? ? m", "0 ? ", "run: R0 ? R1 ?"]);
     }
 }
 
@@ -313,7 +327,7 @@ fn an_absurd_speed_from_another_process_overflows_nothing() {
     for entry in cluster.view().log.iter() {
         report(&mut user, ClusterEvent::Step(entry.step.clone()));
     }
-    assert_shows(&user, &["fast path 100%", "8.0 m"]);
+    assert_shows(&user, &["100% fast path", "8.0 m"]);
 }
 
 #[test]

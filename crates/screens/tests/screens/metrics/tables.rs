@@ -32,7 +32,7 @@ fn commands_that_were_open_during_a_pause_are_left_out_everywhere() {
     let mut user = User::with(cluster, ROOMY);
     user.press("4");
     assert!(user.view().total().slows > 0);
-    assert_shows(&user, &["11.0 answers/s", "p99 2.0ms", "peak 2.0ms ■ commit p50 fast 2.0ms ─"]);
+    assert_shows(&user, &["11.0 answers/s", "p99 2.0ms", "commit p50: fast 2.0ms ┤"]);
     user.press("Tab f");
     assert_eq!((numbers(&user, "commit latency")[0], numbers(&user, "untimed")[0]), (11, 10));
 }
@@ -101,16 +101,11 @@ fn check(run: &mut RandomRun) -> Traced {
     run.user.press("4");
     run.user.focus(PaneId::Charts);
     assert_eq!(run.user.view().series.total().commands, traced.commands, "{run}");
-    let text = run.user.text();
-    for (path, commands) in ["■ fast", "■ slow", "■ recovered"].into_iter().zip(traced.commands)
-    {
-        assert_eq!(text.contains(path), commands > 0, "{path}: {run}");
-    }
     run.user.resize(90, 140);
     run.user.focus(PaneId::Metrics);
     let first = |name| numbers(&run.user, name).first().copied().unwrap_or(0);
     assert_eq!(first("answer latency"), traced.answers, "{run}");
-    assert_eq!(first("commit latency"), traced.commands.iter().sum::<u64>(), "{run}");
+    assert_eq!(first("commit latency"), traced.answers, "{run}");
     assert_eq!(["fast path", "slow path", "recovered"].map(first), traced.commands, "{run}");
     let text = run.user.text();
     let led = text.split_once("instances led").map_or("", |(_, rows)| rows);

@@ -27,7 +27,7 @@ const LOST_COMMIT: [&str; 11] = [
     "settle",
 ];
 
-const SLOWEST: &str = "put x 2 R4.0 fast 20ms 420ms R3.0: lost Commit to R4";
+const SLOWEST: &str = "put x 2 R4.0 fast 20ms 420ms lost Commit to R4, for put x 1";
 
 fn after_a_lost_commit() -> User {
     let mut user = person(ScriptedCluster::after(&LOST_COMMIT));
@@ -39,7 +39,7 @@ fn after_a_lost_commit() -> User {
 fn the_p99_leads_to_the_slowest_request_its_path_and_the_lost_message() {
     let mut user = after_a_lost_commit();
     go(&mut user, "metrics");
-    assert_shows(&user, &["p99 420ms", "clients"]);
+    assert_shows(&user, &["p99 420ms", "loss, until --ask-after 300ms"]);
     let (x, y) = user.find("p99").unwrap();
     user.click(x, y);
     assert_shows(
@@ -51,7 +51,10 @@ fn the_p99_leads_to_the_slowest_request_its_path_and_the_lost_message() {
     user.press("Enter");
     assert_shows(&user, &["put x 2 (R4.0) was answered after 420ms.", "20ms ▇ its messages"]);
     assert_shows(&user, &["►400ms"]);
-    assert_shows(&user, &["waited for R3.0: its Commit to R4 was lost at #"]);
+    assert_shows(
+        &user,
+        &["waited for put x 1 (R3.0): its Commit to R4 was lost", "(--ask-after 300ms)"],
+    );
     assert_screen!("critical_path_80x24", user);
 
     user.press("Enter");
@@ -111,17 +114,33 @@ fn the_list_has_open_and_failed_requests_in_both_orders() {
 #[test]
 fn a_filter_takes_terms_and_words_of_the_cause() {
     let mut user = after_a_lost_commit();
-    for (filter, count) in [("lost", 1), ("key=x", 2), ("leader = R4", 2), ("path=slow", 0)] {
+    for (filter, count) in [
+        ("lost", 1),
+        ("loss", 1),
+        ("answer>100ms", 1),
+        ("key=x", 2),
+        ("leader = R4", 2),
+        ("path=slow", 0),
+    ] {
         go(&mut user, &format!("clients; filter {filter}"));
         assert_shows(&user, &[&format!("{count} of 3 requests")]);
     }
 }
 
 #[test]
-fn the_list_is_bounded_keeps_the_slowest_and_stands_still_under_the_selection() {
+#[ignore = "long"]
+fn long_the_list_is_bounded_keeps_the_slowest_and_says_so() {
     let mut user = after_a_lost_commit();
-    go(&mut user, "delay 0ms; burst 300; clients");
-    assert_shows(&user, &["300 of 303 requests", SLOWEST]);
+    go(&mut user, "delay 0ms; burst 2200; clients");
+    let kept = "kept: the last 2000 requests, and the 100 slowest of the run";
+    assert_shows(&user, &["2100 of 2203 requests", SLOWEST, kept]);
+}
+
+#[test]
+fn the_list_stands_still_under_the_selection() {
+    let mut user = after_a_lost_commit();
+    go(&mut user, "delay 0ms; burst 30; clients");
+    assert_shows(&user, &["33 requests", SLOWEST]);
     user.press("Esc S Down");
     let rows = user.text().lines().skip(3).take(5).collect::<String>();
     user.meanwhile(&["put newer 1", "settle"]);
@@ -135,7 +154,7 @@ fn the_list_is_bounded_keeps_the_slowest_and_stands_still_under_the_selection() 
 fn the_past_has_the_requests_and_the_path_of_its_own_time() {
     let mut user = after_a_lost_commit();
     go(&mut user, "back 8; clients");
-    assert_shows(&user, &["R4.0 fast 20ms >", "R3.0: lost Commit to R4"]);
+    assert_shows(&user, &["R4.0 fast 20ms >", "lost Commit to R4, for put x 1"]);
     go(&mut user, "R4.0");
     assert_shows(&user, &["put x 2 (R4.0) has waited for 4"]);
 }
@@ -149,8 +168,7 @@ fn a_pipe_has_the_list_the_path_and_the_what_if() {
     assert_eq!(user.enter("filter key=x"), "trace and clients show what matches key=x");
     let list = user.enter("clients");
     assert_eq!(list, format!("Clients, slowest first: 1 of 2 requests, 0 waiting\n{row}"));
-    let path =
-        "put x 1 (R0.0) was answered after 320ms.\n  300ms  its PreAccept to R1 was lost at #1\n";
+    let path = "put x 1 (R0.0) was answered after 320ms.\n  300ms  its PreAccept to R1 was lost at #1 (resend timer 300ms)\n";
     assert!(user.enter("R0.0").starts_with(path));
     let changed = user.enter("what-if #1 deliver; clients");
     assert!(changed.contains("answer 20ms"), "{changed}");

@@ -92,9 +92,9 @@ fn no_screen_claims_unseen_state() {
         ("3", "Execution order unknown"),
         ("4", "unknown"),
         ("4", "? waiting   p50 ?  p99 ?   9.0 messages per command"),
-        ("4", "fast path 75%"),
+        ("4", "75% fast path"),
         ("5", "not their stores"),
-        ("5", "4 requests, ? waiting"),
+        ("4 Tab Tab", "4 requests, ? waiting"),
         ("7 Left", "its timers are unknown"),
         ("8 G", "Not checked: the executions"),
     ] {

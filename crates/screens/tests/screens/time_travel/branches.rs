@@ -228,7 +228,7 @@ fn compare_begins_with_the_figures_and_then_the_differences() {
     command(&mut user, &format!("what-if #{steps} delay as late"));
     let screen = command(&mut user, "compare");
     let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(words.contains("│whole run main late │ │answers 62 62 │"), "{screen}");
+    assert!(words.contains("│whole run main late │ │answer p50 0 0 │"), "{screen}");
     assert!(words.contains("fast path share 98% 97%"), "{screen}");
     assert!(screen.contains("R0.12 put x 1") && screen.contains("≠ path"), "{screen}");
     user.press(":");

@@ -87,6 +87,8 @@ fn a_breakpoint_is_confirmed_or_refused() {
         ("until slow path", "write path=VALUE"),
         ("break violation", "type until violation"),
         ("break noop", "write no-op"),
+        ("break once", "once needs an event"),
+        ("break answer>1", "not a time with a unit"),
         ("break #12", "until #12 runs up to that step"),
         ("unbreak #1", "takes no step number"),
         ("hold #1", "takes no step number"),
@@ -102,6 +104,57 @@ fn a_breakpoint_is_confirmed_or_refused() {
     }
     let said = pipe().enter("break seq > 1; put x 1; put x 2");
     assert!(said.contains("break seq>1 at #9"), "{said}");
+}
+
+#[test]
+fn the_words_of_the_screen_stop_at_the_step_that_shows_them() {
+    for (word, shown) in [
+        ("lost", "dropped"),
+        ("lose", "dropped"),
+        ("event=lost", "dropped"),
+        ("proposes", "proposes"),
+        ("agrees", "agrees"),
+        ("differs", "differs"),
+        ("commits", "commits"),
+        ("accepts", "accepts"),
+        ("executes", "executes"),
+        ("answers", "answers ok"),
+        ("timeout", "resend"),
+    ] {
+        let lines =
+            ["delay 5ms", "loss 100 R0 R1", &format!("break {word}"), "put x 1", "put x 2 @R4"];
+        let mut viewer = Viewer::new(5, (160, 40), &[&["trace"], &lines[..]].concat());
+        viewer.watch(1);
+        let step = stopped_at(&viewer.user).expect(word);
+        let text = viewer.user.text();
+        let is_row = |row: &&str| row.split([' ', '►', '│']).any(|cell| cell == format!("#{step}"));
+        assert!(text.lines().filter(is_row).any(|row| row.contains(shown)), "{word}\n{text}");
+    }
+}
+
+#[test]
+fn a_slow_answer_stops_the_run_by_the_clock_of_the_user() {
+    for (line, is_stopped) in [("delay 100ms", false), ("delay 600ms", true), ("slow 600ms", true)]
+    {
+        let mut viewer = Viewer::new(5, (120, 40), &[line, "break answer > 1s", "put x 1"]);
+        viewer.watch(2);
+        let answer = viewer.user.view().series.latest_requests().next().unwrap().end.unwrap().step;
+        assert_eq!(stopped_at(&viewer.user), is_stopped.then_some(answer), "{line}");
+    }
+}
+
+#[test]
+fn a_breakpoint_with_once_stops_once_wherever_it_is() {
+    for (way, step) in [
+        ("start; break once event=reply; step all", 4),
+        ("break once event=reply; put a 1", 31),
+        ("branch; break once event=reply; put a 1", 31),
+    ] {
+        let mut user = after_three_writes();
+        go(&mut user, way);
+        assert_eq!(stopped_at(&user), Some(step), "{way}");
+        assert_eq!(user.view().conditions.breakpoints, [], "{way}");
+    }
 }
 
 /// Each write takes nine steps, and its reply is in the fifth.

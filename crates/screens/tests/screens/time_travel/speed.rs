@@ -44,7 +44,7 @@ fn the_keys_change_the_speed_that_the_header_shows() {
 fn the_charts_show_what_the_slow_path_costs() {
     let mut viewer = Viewer::new(5, (150, 60), &["slow", "load 3/s conflict=80", "screen metrics"]);
     viewer.watch(20);
-    assert_shows(&viewer.user, &["last 10s: ", "commit p50 fast 800ms slow 1.6s"]);
+    assert_shows(&viewer.user, &["last 10s: ", "commit p50: fast 800ms slow 1.6s"]);
     let series = &viewer.user.view().series;
     let answers = series.total().reached(Stage::Answer);
     assert!((40..80).contains(&answers) && series.last_second() >= 18, "{answers}");
@@ -53,7 +53,7 @@ fn the_charts_show_what_the_slow_path_costs() {
     viewer.user.send(ScreenEvent::Execute(ScreenAction::FocusNext.into()));
     viewer.watch_for("times are on your clock; the replicas' clocks run 4× slower", 0);
     let rows = viewer.user.rows_of(PaneId::Metrics).unwrap();
-    for (path, time) in [("  fast path", " 800."), ("  slow path", " 1.6s")] {
+    for (path, time) in [("fast path", " 800."), ("slow path", " 1.6s")] {
         assert!(rows.iter().any(|row| row.starts_with(path) && row.contains(time)), "{rows:#?}");
     }
 }
@@ -132,7 +132,8 @@ fn a_latency_is_the_time_that_the_user_has_waited() {
     let mut viewer = Viewer::new(5, LARGE, &["slow", "put x 1", "put x 2 @R4"]);
     viewer.watch(3);
     viewer.enter("slow off");
-    for (screen, time) in [("2", "400.0ms"), ("5", "slow        1.6s   1.6s"), ("1", "commit 1.6s")]
+    for (screen, time) in
+        [("2", "400.0ms"), ("4 Esc Tab Tab", "slow        1.6s   1.6s"), ("1", "commit 1.6s")]
     {
         viewer.press(screen);
         viewer.watch_for(time, 0);

@@ -14,7 +14,9 @@ use crate::model::jobs::task::TaskResult;
 use crate::model::jobs::task::Ticket;
 use crate::model::jobs::task::Work;
 use crate::model::timeline::branch_execution::serve_branch;
+use crate::model::timeline::comparison::continue_comparison;
 use crate::model::timeline::replay_jobs::continue_advance;
+use crate::model::timeline::replay_jobs::continue_experiment;
 use crate::model::timeline::replay_jobs::continue_seek;
 use crate::model::timeline::replay_jobs::continue_what_if;
 use epaxos_core::timeline::branch_format::token;
@@ -45,6 +47,8 @@ pub(crate) fn continue_job(cx: &mut Context) -> Result<Option<Action>, String> {
     match cx.jobs.take(Job::replays) {
         Some(Job::Seek(seek, then)) => return continue_seek(cx, seek, then),
         Some(Job::WhatIf(what_if)) => continue_what_if(cx, what_if)?,
+        Some(Job::Experiment(experiment)) => continue_experiment(cx, experiment)?,
+        Some(Job::Compare(comparing)) => continue_comparison(cx, comparing)?,
         Some(Job::Advance(advance)) => continue_advance(cx, advance),
         _ if cx.timeline.is_branch_busy() => serve_branch(cx),
         _ if cx.has_job() => continue_task(cx),

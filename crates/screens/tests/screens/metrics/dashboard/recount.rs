@@ -46,7 +46,7 @@ struct TimedRun {
 
 impl TimedRun {
     fn new(replicas: usize) -> Self {
-        let mut user = User::with(ScriptedCluster::new(replicas), (240, 70));
+        let mut user = User::with(ScriptedCluster::new(replicas), (160, 70));
         user.cluster.settles = false;
         user.press("4");
         let mut cluster = SimulatedCluster::new(ClusterConfig::new(replicas));
@@ -85,11 +85,6 @@ impl TimedRun {
 
     fn is_slow_at(&self, at: u64) -> bool {
         *self.slow.range(..=at).next_back().unwrap().1
-    }
-
-    /// Whether a stall at this time may end in slow motion, and be too short for it.
-    fn is_slow_near(&self, at: u64) -> bool {
-        self.is_slow_at(at) || self.slow.range(at..at + 4 * SECOND).any(|(_, is_slow)| *is_slow)
     }
 
     fn pause(&mut self, line: &str) {
@@ -363,8 +358,7 @@ fn check_figures(run: &TimedRun, text: &str, count: &Recount, now: u64) -> bool 
 
     let on = |path| count.select(|commit| commit.at >= from && commit.path == path);
     let share = (100.0 * on(Path::Fast).len() as f64 / since(from).len() as f64).round();
-    let forms = [format!("fast path {share}%"), format!("{share}% fast path")];
-    assert!(forms.iter().any(|form| words.contains(form)), "{share}\n{text}");
+    shows(&format!("{share}% fast path"));
     for (path, name) in Path::ALL.into_iter().zip(["fast", "slow", "recovered"]) {
         if let median @ Some(_) = percentile(&latencies(&on(path)), 50) {
             shows(&format!(" {name} {} ", time(median)));
@@ -425,55 +419,42 @@ fn check_table(dashboard: &Dashboard, count: &Recount, replicas: usize) {
     }
 }
 
-/// Returns the eighths of a row that a value has on the labelled scale.
-fn height(chart: &Chart, value: u64) -> f64 {
-    let [low, high] = chart.ends().unwrap();
-    let share = if low > 0.0 { (value as f64 / low).log(high / low) } else { value as f64 / high };
-    share.max(0.0) * chart.full() as f64
-}
-
-/// Checks the answers and the longest wait of a second. The period includes its end.
-fn check_clients(
+/// Checks the lines of a second in its columns. The period includes its end.
+fn check_lines(
     run: &TimedRun,
     dashboard: &Dashboard,
     count: &Recount,
-    column: usize,
+    columns: &Range<usize>,
     period: Range<u64>,
 ) {
     let Dashboard { commands, latency, .. } = dashboard;
-    let check =
-        |holds: bool, what: &str| assert!(holds, "{what} of {period:?}\n{}", run.user.text());
-    let is_at = |chart: &Chart, value: Option<u64>| match (chart.row_of("●", column), value) {
-        (Some(row), Some(value)) => (height(chart, value) - (8 * row + 4) as f64).abs() < 6.0,
-        (dot, value) => dot.is_none() && value.is_none(),
+    let check = |chart: &Chart, value: Option<u64>, what: &str| {
+        let holds = value.is_none_or(|value| chart.passes(value, columns.clone()));
+        assert!(holds, "{what} {value:?} of {period:?}\n{}", run.user.text());
     };
     let answers = count.answers(run, period.start..=period.end);
-    let number = Some(answers.len() as u64).filter(|number| *number > 0);
-    match commands.overflow(column) {
-        Some(shown) => check(shown == answers.len().to_string(), "the many answers"),
-        // The label of a stall may cover the top row.
-        None if height(commands, number.unwrap_or(0)) > (commands.full() - 8) as f64 => {}
-        None if commands.eighths(column).len() <= 8 && !commands.is_covered(column) => {
-            let commits = count.select(|commit| (period.start..=period.end).contains(&commit.at));
-            check(
-                answers.is_empty() || [answers.len(), commits.len()] == [1, 1],
-                "a bar without a dot",
-            );
-        }
-        None => check(is_at(commands, number), "the answers"),
+    check(commands, Some(answers.len() as u64), "the answers");
+    if let Some(shown) = columns.clone().find_map(|column| commands.overflow(column)) {
+        assert_eq!(shown, answers.len().to_string(), "{}", run.user.text());
     }
-    let open = count.waits(period.end).into_iter().max().filter(|wait| *wait >= SECOND);
-    check(is_at(latency, percentile(&answers, 100).max(open)), "the longest wait");
-    let is_whole = period.end - period.start == SECOND - 1;
-    if commands.row_of("0", column) == Some(0) {
-        check(answers.is_empty() && !count.waits(period.start).is_empty(), "a zero");
-    } else if is_whole && !run.is_slow_near(period.start) {
-        check(!answers.is_empty() || open.is_none(), "no zero");
+    for path in [Path::Slow, Path::Recovery] {
+        let on_path = count.select(|commit| {
+            commit.path == path && (period.start..=period.end).contains(&commit.at)
+        });
+        check(commands, Some(on_path.len() as u64).filter(|number| *number > 0), path.name());
     }
+    check(latency, percentile(&answers, 50), "the median");
+    check(latency, percentile(&answers, 99), "the tail");
+    let open = count.waits(period.end).into_iter().max();
+    check(
+        latency,
+        open.filter(|wait| *wait > SECOND && run.user.view().conditions.slow.is_off()),
+        "the oldest wait",
+    );
 }
 
 fn check_columns(run: &TimedRun, dashboard: &Dashboard, count: &Recount, now: u64) {
-    let Dashboard { commands, latency, .. } = dashboard;
+    let commands = &dashboard.commands;
     // The axis is that of the live cluster.
     let seconds = usize::try_from(run.now / SECOND).unwrap() + 1;
     let each = commands.width() / seconds.clamp(20, 60);
@@ -490,27 +471,11 @@ fn check_columns(run: &TimedRun, dashboard: &Dashboard, count: &Recount, now: u6
         // After a busy second, the present one waits for its end.
         let before = count.select(|commit| commit.at / SECOND + 1 == second).len();
         let is_filling = second == now / SECOND && before >= 3;
-        let counts = if is_filling { [0; 3] } else { counts };
-        // The top cell of a bar can show only one boundary.
-        let tolerance = if counts.contains(&(commits.len() as u64)) { 0.5 } else { 4.5 };
-        for (drawn, count) in commands.paths(column).into_iter().zip(counts) {
-            let is_right = (drawn as f64 - height(commands, count)).abs() <= tolerance + 1e-9;
-            check(is_right || commands.is_covered(column), "a path");
-        }
-        let bar = latency.eighths(column).len();
-        let median = percentile(&latencies(&commits), 50);
-        let expected = median.map_or(0.0, |median| height(latency, median));
-        // Latencies have three digits.
-        let is_right = (bar as f64 - expected).abs() < 2.0 && (bar > 0) == median.is_some();
-        check(is_right || latency.is_covered(column), "the median");
-        if column % each == (each - 1) / 2 && second <= now / SECOND && !is_filling {
-            check_clients(
-                run,
-                dashboard,
-                count,
-                column,
-                second * SECOND..now.min((second + 1) * SECOND - 1),
-            );
+        if second > now / SECOND {
+            check(commands.dots(column).is_empty(), "the future");
+        } else if column % each == 0 && !is_filling && column + each <= commands.width() {
+            let period = second * SECOND..now.min((second + 1) * SECOND - 1);
+            check_lines(run, dashboard, count, &(column..column + each), period);
         }
         if second < now / SECOND || now == run.now {
             let is_marked = column % each == 0 && run.marks.contains(&second);

@@ -6,6 +6,7 @@ use epaxos_analysis::explain::Obstacle;
 use epaxos_observe::events::cluster_event::{
     ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
 };
+use epaxos_observe::metrics::series::Stage;
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::time::Time;
@@ -52,11 +53,33 @@ fn a_stall_shows_while_it_lasts_and_stays_in_the_charts() {
 
         viewer.watch(5);
         assert!(!viewer.user.text().contains("why R"), "{}", viewer.user.text());
-        assert_shows(&viewer.user, &["no answer for 3.", "p99 3.", " ↑"]);
+        assert_shows(&viewer.user, &["no answer for 3.", "p99 3.", "crash of R1"]);
         let Dashboard { commands, .. } = Dashboard::of(&viewer.user);
-        let zeros = (0..commands.width()).filter(|column| commands.row_of("0", *column) == Some(0));
-        assert!(zeros.count() >= 2, "{}", viewer.user.text());
+        let each = commands.width() / 20;
+        let is_zero = |column| commands.dots(column).iter().any(|(dot, _)| *dot == 0);
+        assert!((4 * each..5 * each).any(is_zero), "{}", viewer.user.text());
     }
+}
+
+#[test]
+fn the_answers_after_a_stall_do_not_flatten_the_other_seconds() {
+    let run = [
+        "delay 1ms",
+        "hold kind=Commit",
+        "load 9/s conflict=100",
+        "sleep 5s",
+        "release",
+        "sleep 2s",
+    ];
+    let user = after(ClusterConfig::new(5), &run, SMALL);
+    let commands = Dashboard::of(&user).commands;
+    let shown = (0..commands.width()).find_map(|column| commands.overflow(column));
+    let most = (0..8)
+        .filter_map(|second| user.view().series.tally(second))
+        .map(|tally| tally.reached(Stage::Answer))
+        .max();
+    assert_eq!(shown, most.map(|count| count.to_string()), "{}", user.text());
+    assert!(commands.ends().unwrap()[1] <= 20.0, "{}", user.text());
 }
 
 #[test]
@@ -171,7 +194,7 @@ fn few_commands_count_the_whole_run() {
         viewer.enter(line);
     }
     viewer.watch(5);
-    assert_shows(&viewer.user, &["whole run: p50 2.0ms p99 2.0ms 1 failed", "fast 50%"]);
+    assert_shows(&viewer.user, &["whole run: p50 2.0ms p99 2.0ms 1 failed", "50% fast path"]);
 }
 
 #[test]
