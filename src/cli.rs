@@ -156,7 +156,11 @@ fn search(arguments: &SimArguments) -> anyhow::Result<SimulationSearch> {
         (Some(seed), _) => seed..seed.saturating_add(1),
         (None, seeds) => seeds.0.clone(),
     };
-    let topology = arguments.topology.as_deref().map(read_topology).transpose()?;
+    let topology = arguments
+        .topology
+        .as_deref()
+        .map(|word| read_topology(word, &arguments.sites))
+        .transpose()?;
     let single_acceptor = arguments.single_acceptor;
     let replicas = cluster_size(arguments.replicas, topology.as_deref(), single_acceptor)?;
     let search = SimulationSearch::new(seeds, replicas);

@@ -1,15 +1,14 @@
 //! Draws the results of a benchmark as SVG.
 
+pub(crate) mod sweep;
+
 use anyhow::Result;
 use plotters::coord::Shift;
 use plotters::coord::combinators::WithKeyPoints;
 use plotters::coord::types::RangedCoordusize;
 use plotters::prelude::*;
-use plotters::style::text_anchor::{HPos, Pos, VPos};
 
-use crate::bench::report::Figures;
 use crate::bench::sample::{INTERVAL, Sample};
-use crate::bench::settings::{Grid, Row, describe};
 use crate::bench::wide_area::{SiteResult, WideAreaReport};
 
 type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
@@ -59,7 +58,9 @@ impl BarGroups {
 /// Draws the commit latencies of each site as a group of bars. The title describes the `conflicts`.
 pub(crate) fn sites(report: &WideAreaReport, conflicts: &str) -> Result<String> {
     let name = if report.topology.contains('=') { "custom topology" } else { &report.topology };
-    picture(&format!("Commit latency: {name}, {conflicts}"), SIZE, |area| {
+    let names = widest(report.sites.iter().map(|site| &site.site));
+    let width = AXIS_WIDTH + u32::try_from(report.sites.len())? * (names + GAP);
+    picture(&format!("Commit latency: {name}, {conflicts}"), (width.max(SIZE.0), SIZE.1), |area| {
         let heights = |bar: &SiteBar| report.sites.iter().filter_map(bar.2);
         let bars: Vec<_> = SITE_BARS.iter().filter(|bar| heights(bar).next().is_some()).collect();
         let top = bars.iter().flat_map(|bar| heights(bar)).fold(1.0, f64::max);
@@ -103,120 +104,6 @@ pub(crate) fn load(title: &str, sample: &Sample) -> Result<String> {
     })
 }
 
-/// The name of a figure of a row, and its value.
-type Figure = (&'static str, fn(&Figures) -> Option<f64>);
-
-const FIGURES: [Figure; 6] = [
-    ("commands per second", |figures| Some(figures.commands_per_second)),
-    ("fast path, %", |figures| figures.fast_path_percent),
-    ("messages per command", |figures| figures.messages_per_command),
-    ("commit p50, ms", |figures| figures.commit_p50_ms),
-    ("answer p50, ms", |figures| figures.latency_p50_ms),
-    ("answer p99, ms", |figures| figures.latency_p99_ms),
-];
-
-/// Draws a chart for each figure. The last option with a list makes the groups, and the others make their bars.
-pub(crate) fn settings(title: &str, grid: &Grid, rows: &[Row]) -> Result<String> {
-    let (of_bars, of_groups) = grid.varied.split_at(grid.varied.len().saturating_sub(1));
-    let mut bars = Vec::new();
-    let mut groups = Vec::new();
-    let mut placed = Vec::new();
-    for row in rows {
-        let bar = index_in(&mut bars, describe(of_bars, &row.setting));
-        let group =
-            of_groups.first().and_then(|(_, value)| value(&row.setting)).unwrap_or_default();
-        placed.push((index_in(&mut groups, group), bar, row.figures));
-    }
-    let across = of_groups.first().map_or("", |(name, _)| name);
-    picture(title, SLIDE, |area| {
-        let legend_rows = u32::try_from(bars.len().div_ceil(LEGEND_COLUMNS))?.min(4);
-        let (legend, charts) = area.split_vertically(8 + 22 * legend_rows);
-        let cells =
-            legend.margin(8, 0, 84, 0).split_evenly((legend_rows.try_into()?, LEGEND_COLUMNS));
-        // A single bar in each group has no name.
-        if !of_bars.is_empty() {
-            for (index, (name, cell)) in bars.iter().zip(cells).enumerate() {
-                cell.draw(&Rectangle::new([(0, 2), (18, 14)], bar_colour(index).filled()))?;
-                cell.draw(&Text::new(name.as_str(), (24, 2), LABELS))?;
-            }
-        }
-        for (area, (name, value)) in charts.split_evenly((2, 3)).iter().zip(FIGURES) {
-            let heights = placed
-                .iter()
-                .filter_map(|(group, bar, figures)| Some((*group, *bar, value(figures)?)));
-            grouped_bars(area, [across, name], &groups, bars.len(), &heights.collect::<Vec<_>>())?;
-        }
-        Ok(())
-    })
-}
-
-/// Returns the index of a name, and adds it if it is new.
-fn index_in(names: &mut Vec<String>, name: String) -> usize {
-    names.iter().position(|own| *own == name).unwrap_or_else(|| {
-        names.push(name);
-        names.len() - 1
-    })
-}
-
-/// Draws bars, each given by its group, its place in that, and its height.
-fn grouped_bars(
-    area: &Area,
-    [across, up]: [&str; 2],
-    groups: &[String],
-    bars: usize,
-    heights: &[(usize, usize, f64)],
-) -> Result<()> {
-    let top = heights.iter().map(|(.., height)| *height).fold(0.01, f64::max);
-    let layout = BarGroups { count: groups.len(), bars };
-    let mut chart =
-        axes(area).y_label_area_size(84).build_cartesian_2d(layout.axis(), 0.0..1.15 * top)?;
-    chart
-        .configure_mesh()
-        .disable_x_mesh()
-        .max_light_lines(0)
-        .y_labels(6)
-        .label_style(LABELS)
-        .x_label_formatter(&|x| groups[layout.at(*x)].clone())
-        .y_label_formatter(&|y| short_number(*y))
-        .x_desc(across)
-        .y_desc(up)
-        .draw()?;
-    let above = TextStyle::from(("sans-serif", 14)).pos(Pos::new(HPos::Center, VPos::Bottom));
-    for (index, bar, height) in heights {
-        let left = layout.left(*index, *bar);
-        let colour = bar_colour(*bar).filled();
-        chart.draw_series([Rectangle::new([(left, 0.0), (left + 2, *height)], colour)])?;
-        // More numbers would run into each other.
-        if heights.len() <= 8 {
-            chart.draw_series([Text::new(short_number(*height), (left + 1, *height), &above)])?;
-        }
-    }
-    Ok(())
-}
-
-fn short_number(number: f64) -> String {
-    let unit = match number {
-        ..1.0 => 100.0,
-        1.0..100.0 => 10.0,
-        _ => 1.0,
-    };
-    ((number * unit).round() / unit).to_string()
-}
-
-fn bar_colour(index: usize) -> RGBColor {
-    const COLOURS: [RGBColor; 8] = [
-        MEASURED,
-        RGBColor(230, 159, 0),
-        RGBColor(0, 158, 115),
-        RGBColor(204, 121, 167),
-        RGBColor(86, 180, 233),
-        RGBColor(213, 94, 0),
-        RGBColor(240, 228, 66),
-        RGBColor(90, 90, 90),
-    ];
-    COLOURS[index % COLOURS.len()]
-}
-
 fn curve(area: &Area, [across, up]: [&str; 2], points: Vec<(f64, f64)>) -> Result<()> {
     let (right, top) = points.iter().fold((0.01, 0.01), |max, (x, y)| (x.max(max.0), y.max(max.1)));
     let mut chart = axes(area).build_cartesian_2d(0.0..right, 0.0..1.05 * top)?;
@@ -230,6 +117,12 @@ fn curve(area: &Area, [across, up]: [&str; 2], points: Vec<(f64, f64)>) -> Resul
         .draw()?;
     chart.draw_series(LineSeries::new(points, MEASURED.stroke_width(2)))?;
     Ok(())
+}
+
+/// Returns the pixels that the longest of these labels takes at most. The viewer chooses the font.
+fn widest(labels: impl IntoIterator<Item = impl AsRef<str>>) -> u32 {
+    let longest = labels.into_iter().map(|label| label.as_ref().chars().count()).max();
+    u32::try_from(longest.unwrap_or(0) * LETTER_WIDTH).unwrap_or(u32::MAX)
 }
 
 fn axes<'a, 'b>(area: &'a Area<'b>) -> ChartBuilder<'a, 'a, SVGBackend<'b>> {
@@ -255,6 +148,7 @@ fn picture(
 
 /// The width and the height of a picture, in pixels.
 const SIZE: (u32, u32) = (900, 440);
-const SLIDE: (u32, u32) = (1280, 720);
-
-const LEGEND_COLUMNS: usize = 4;
+/// The pixels of a chart beside its bars, between two labels, and of a letter.
+const AXIS_WIDTH: u32 = 116;
+const GAP: u32 = 8;
+const LETTER_WIDTH: usize = 8;

@@ -165,8 +165,7 @@ impl BenchmarkReport<'_> {
         for (name, histogram) in [("commit", COMMIT), ("execute", EXECUTE)] {
             let _ = write!(out, "{:<16}{:>13}", format!("to {name}"), "");
             for (percent, _) in PERCENTILES {
-                let latency =
-                    self.statistic(|stats| micros(histogram(stats).value_at_percentile(percent)));
+                let latency = self.statistic(|stats| percentile(&histogram(stats), percent));
                 let _ = write!(out, "{:>10}", time(latency));
             }
             let _ = writeln!(out);
@@ -199,7 +198,7 @@ impl BenchmarkReport<'_> {
         let scaled = |figure: Option<f64>, unit: f64| {
             if has_answers { figure.map(|figure| rounded(figure * unit)) } else { None }
         };
-        let commit = self.statistic(|stats| micros(COMMIT(stats).value_at_percentile(50.0)));
+        let commit = self.statistic(|stats| percentile(&COMMIT(stats), 50.0));
         // The histograms have three significant digits.
         let millis = |seconds: Option<f64>| {
             scaled(seconds, 1000.0).and_then(|millis| format!("{millis:.2e}").parse().ok())
@@ -230,9 +229,8 @@ impl BenchmarkReport<'_> {
             })
         };
         let histogram = |histogram: Latencies| {
-            let latency = |percent| {
-                self.statistic(|stats| micros(histogram(stats).value_at_percentile(percent)) * 1e6)
-            };
+            let latency =
+                |percent| self.statistic(|stats| percentile(&histogram(stats), percent) * 1e6);
             PERCENTILES.map(|(percent, name)| (name.to_owned(), json!(latency(percent))))
         };
         json!({
@@ -346,8 +344,10 @@ fn seconds(time: Duration) -> f64 {
     time.as_secs_f64()
 }
 
-fn micros(count: u64) -> f64 {
-    seconds(Duration::from_micros(count))
+/// Returns a percentile of the replicas' latencies, in seconds. It rounds down, since that of the answers rounds up: a
+/// commit must not look slower than its answer.
+fn percentile(micros: &hdrhistogram::Histogram<u64>, percent: f64) -> f64 {
+    seconds(Duration::from_micros(micros.lowest_equivalent(micros.value_at_percentile(percent))))
 }
 
 /// Formats a time with three digits and its unit.

@@ -6,13 +6,17 @@ use anyhow::Result;
 use serde::Serialize;
 
 use crate::bench::report::{Figures, grouped, time};
-use epaxos_observe::text::time::time_word;
+use crate::bench::wide_area::{SiteResult, single_leader};
+use epaxos_observe::network::links::Delay;
 
 /// One value of each option that takes a list. The names of the fields are those of CSV and JSON.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub(crate) struct Setting {
     pub replicas: usize,
+    /// The shortest and the longest time of a message.
     pub delay_ms: Option<f64>,
+    pub delay_max_ms: Option<f64>,
+    pub loss_percent: Option<u32>,
     /// `None` for a cluster that runs elsewhere, like `batching`.
     pub thrifty: Option<bool>,
     pub batching: Option<bool>,
@@ -54,14 +58,40 @@ pub(crate) struct Row {
     pub figures: Figures,
     #[serde(flatten)]
     pub conditions: Conditions,
+    /// Empty without a topology.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sites: Vec<SiteResult>,
 }
+
+/// The name of a figure of a site, and its value in milliseconds.
+pub(crate) type SiteFigure = (&'static str, fn(&SiteResult) -> Option<f64>);
+
+/// What a sweep shows of each site: the latency that the paper compares, and the tail that conflicts cause.
+pub(crate) const SITE_FIGURES: [SiteFigure; 2] = [
+    ("commit p50, ms", |site| site.commit_p50_ms),
+    ("execute p99, ms", |site| site.execute_p99_ms),
+];
+
+/// The columns of each site in CSV.
+const SITE_COLUMNS: [SiteFigure; 5] = [
+    ("commit_p50_ms", |site| site.commit_p50_ms),
+    ("commit_p99_ms", |site| site.commit_p99_ms),
+    ("execute_p50_ms", |site| site.execute_p50_ms),
+    ("execute_p99_ms", |site| site.execute_p99_ms),
+    ("single_leader_ms", |site| Some(site.single_leader_ms)),
+];
 
 /// The name of an option, and its value in a setting.
 pub(crate) type Parameter = (&'static str, fn(&Setting) -> Option<String>);
 
-const PARAMETERS: [Parameter; 7] = [
+const PARAMETERS: [Parameter; 8] = [
     ("replicas", |setting| Some(setting.replicas.to_string())),
-    ("delay", |setting| Some(time_word(Duration::from_secs_f64(setting.delay_ms? / 1000.0)))),
+    ("delay", |setting| {
+        let [min, max] = [setting.delay_ms?, setting.delay_max_ms?]
+            .map(|ms| Duration::from_secs_f64(ms / 1000.0));
+        Some(Delay { min, max }.to_string())
+    }),
+    ("loss", |setting| Some(format!("{} %", setting.loss_percent?))),
     ("thrifty", |setting| setting.thrifty.map(switch)),
     ("batching", |setting| setting.batching.map(switch)),
     ("in flight", |setting| Some(setting.in_flight?.to_string())),
@@ -79,6 +109,8 @@ pub(crate) struct Grid {
     pub varied: Vec<Parameter>,
     /// The values of the other options, in words.
     pub fixed: String,
+    /// The columns of each varied option.
+    width: usize,
 }
 
 impl Grid {
@@ -88,7 +120,9 @@ impl Grid {
         };
         let (varied, fixed): (Vec<_>, Vec<_>) = PARAMETERS.into_iter().partition(differs);
         let fixed = settings.first().map(|first| describe(&fixed, first)).unwrap_or_default();
-        Self { varied, fixed }
+        let values = varied.iter().flat_map(|(_, value)| settings.iter().filter_map(value));
+        let width = values.map(|value| value.chars().count()).fold(9, usize::max);
+        Self { varied, fixed, width }
     }
 
     pub(crate) fn heading(&self) -> String {
@@ -110,8 +144,40 @@ impl Grid {
         self.line(|(_, value)| or_dash(value(setting)), &cells)
     }
 
+    /// Returns a table for each of [`SITE_FIGURES`], with a column for each site. Empty without a topology.
+    pub(crate) fn site_tables(&self, rows: &[Row]) -> String {
+        let Some(Row { sites, .. }) = rows.first().filter(|row| !row.sites.is_empty()) else {
+            return String::new();
+        };
+        let cells = |sites: &[SiteResult], value: fn(&SiteResult) -> Option<f64>| -> Vec<String> {
+            sites
+                .iter()
+                .map(|site| value(site).map_or("-".to_owned(), |ms| format!("{ms:.1}")))
+                .collect()
+        };
+        let mut lines = Vec::new();
+        for (name, value) in SITE_FIGURES {
+            lines.push((String::new(), Vec::new()));
+            lines.push((name.to_owned(), sites.iter().map(|site| site.site.clone()).collect()));
+            lines.extend(
+                rows.iter()
+                    .map(|row| (describe(&self.varied, &row.setting), cells(&row.sites, value))),
+            );
+            lines.push((leader_name(sites), cells(sites, |site| Some(site.single_leader_ms))));
+        }
+        let names = lines.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
+        let line = |(name, cells): &(String, Vec<String>)| {
+            let widths = sites.iter().map(|site| site.site.chars().count().max(7));
+            let cells: Vec<_> =
+                cells.iter().zip(widths).map(|(cell, width)| format!("{cell:>width$}")).collect();
+            format!("{name:names$} {}", cells.join(" ")).trim_end().to_owned() + "\n"
+        };
+        lines.iter().map(line).collect()
+    }
+
     fn line(&self, parameter: impl Fn(&Parameter) -> String, figures: &[String; 6]) -> String {
-        let parameters = self.varied.iter().map(|option| format!("{:>9}", parameter(option)));
+        let parameters =
+            self.varied.iter().map(|option| format!("{:>1$}", parameter(option), self.width));
         let figures =
             figures.iter().zip([11, 7, 7, 10, 9, 8]).map(|(cell, width)| format!("{cell:>width$}"));
         parameters.chain(figures).collect::<Vec<_>>().join(" ") + "\n"
@@ -125,12 +191,36 @@ pub(crate) fn describe(parameters: &[Parameter], setting: &Setting) -> String {
     words.collect::<Vec<_>>().join(", ")
 }
 
+/// Names the lower bound of a protocol with a single leader.
+pub(crate) fn leader_name(sites: &[SiteResult]) -> String {
+    format!("one leader in {}, at best", single_leader(sites))
+}
+
 /// Returns the rows as CSV, with a heading.
 pub(crate) fn csv(rows: &[Row]) -> Result<Vec<u8>> {
-    let mut writer = csv::Writer::from_writer(Vec::new());
+    let mut fixed = csv::Writer::from_writer(Vec::new());
     // The writer cannot flatten a struct, but takes the names of several in a tuple.
     for row in rows {
-        writer.serialize((row.setting, row.figures, &row.conditions))?;
+        fixed.serialize((row.setting, row.figures, &row.conditions))?;
+    }
+    let fixed = fixed.into_inner()?;
+    // No struct has the names of the sites, so their columns are appended.
+    let names = rows
+        .iter()
+        .take(1)
+        .map(|row| site_cells(row, |site, (name, _)| format!("{}_{name}", site.site)));
+    let number = |site: &SiteResult, (_, value): SiteFigure| {
+        value(site).map(|ms| ms.to_string()).unwrap_or_default()
+    };
+    let values = rows.iter().map(|row| site_cells(row, number));
+    let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(&fixed[..]);
+    let mut writer = csv::Writer::from_writer(Vec::new());
+    for (record, of_sites) in reader.records().zip(names.chain(values)) {
+        writer.write_record(record?.iter().chain(of_sites.iter().map(String::as_str)))?;
     }
     Ok(writer.into_inner()?)
+}
+
+fn site_cells(row: &Row, cell: fn(&SiteResult, SiteFigure) -> String) -> Vec<String> {
+    row.sites.iter().flat_map(|site| SITE_COLUMNS.map(|figure| cell(site, figure))).collect()
 }

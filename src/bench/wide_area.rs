@@ -50,8 +50,7 @@ pub struct SiteResult {
     pub closed_form_ms: f64,
     /// The published time to the commit for this topology and conflict rate, if any.
     pub published_p50_ms: Option<f64>,
-    /// The shortest possible time with a single leader at the best site. Only the table has it.
-    #[serde(skip)]
+    /// The shortest possible time with a single leader at the best site.
     pub single_leader_ms: f64,
 }
 
@@ -141,11 +140,7 @@ impl WideAreaReport {
     /// Returns the report as a table.
     pub(crate) fn table(&self) -> String {
         let width = self.sites.iter().map(|site| site.site.chars().count()).fold(5, usize::max);
-        // Only the clients of the leader's own site make no detour.
-        let by_time = |one: &&SiteResult, other: &&SiteResult| {
-            one.single_leader_ms.total_cmp(&other.single_leader_ms)
-        };
-        let leader = self.sites.iter().min_by(by_time).map_or("", |site| &site.site);
+        let leader = single_leader(&self.sites);
         let mut out = format!(
             "{:width$} commit  commit execute execute    fast    lower published  one leader\n\
              {:width$}    p50     p99     p50     p99    path    bound       p50 {:>11}\n",
@@ -171,6 +166,15 @@ impl WideAreaReport {
         }
         out
     }
+}
+
+/// Returns the site at which a single leader is best.
+pub(crate) fn single_leader(sites: &[SiteResult]) -> &str {
+    // Only the clients of the leader's own site make no detour.
+    let by_time = |one: &&SiteResult, other: &&SiteResult| {
+        one.single_leader_ms.total_cmp(&other.single_leader_ms)
+    };
+    sites.iter().min_by(by_time).map_or("", |site| &site.site)
 }
 
 fn percentile(latencies: &PathLatencies, percent: f64) -> Option<f64> {

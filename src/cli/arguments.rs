@@ -209,7 +209,7 @@ pub(crate) enum CliCommand {
     Sim(SimArguments),
     /// Measure the throughput, latency and CPU time of a cluster under load
     #[command(after_help = bench::EXAMPLES)]
-    Bench(BenchArguments),
+    Bench(Box<BenchArguments>),
     /// Run a command, and kill it with all its children when standard input ends
     ///
     /// The parent process keeps the other end of the pipe. The system closes that end when the
@@ -418,6 +418,9 @@ pub(crate) struct SimArguments {
     /// Place the replicas at distant sites, and let them ask their nearest peers
     #[arg(long, value_name = "NAME|FILE", value_parser = KnownValues::new(PathBufValueParser::new(), topology::NAMES), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
     pub topology: Option<PathBuf>,
+    /// Take only these sites of --topology, for R0, R1 and so on
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',', requires = "topology")]
+    pub sites: Vec<String>,
     /// Simulate three replicas that commit conflicting commands in one round trip
     #[arg(long)]
     pub single_acceptor: bool,

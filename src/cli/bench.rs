@@ -27,7 +27,6 @@ use crate::cli::{attach, resources, terminal};
 use crate::tui::headless::HeadlessReport;
 use epaxos_files::output::OutputFile;
 use epaxos_files::streams;
-use epaxos_observe::text::time::time_word;
 use epaxos_server::ClusterOptions;
 use epaxos_server::live::embedded::EmbeddedCluster;
 use epaxos_server::replica::stats::ReplicaStats;
@@ -67,18 +66,13 @@ fn report_one(
         writeln!(streams::stderr(), "epaxos-tui: interrupted before the first result").ok();
         return Ok(());
     };
-    let rows = [case.row(arguments, report.figures())];
-    if case.options.topology.is_none() {
+    let rows = [case.row(arguments, &report)];
+    let Some(sites) = case.sites(&report) else {
         let draw = || plot::load(&report.cluster, &first.sample);
         return output.write(&report.table(), report.to_json(), &rows, draw);
-    }
-    let load = &case.plan.load;
-    let (clients, how) = if arguments.virtual_time {
-        (arguments.in_flight.first().copied().unwrap_or(load.clients), "in virtual time")
-    } else {
-        (load.clients, "on gRPC")
     };
-    output.sites(&first.by_replica, &case.options, (&load.workload, clients), how, &rows)
+    let how = if arguments.virtual_time { "in virtual time" } else { "on gRPC" };
+    output.sites(&sites, &first.by_replica, case, how, &rows)
 }
 
 /// Prints a row for each setting, as soon as it is measured.
@@ -102,16 +96,15 @@ fn report_rows(
         let setting = case.setting();
         let name =
             format!("{number}/{} {} ", cases.len(), settings::describe(&grid.varied, &setting));
-        let figures = match measure(arguments, case, name, interrupt) {
+        let row = match measure(arguments, case, name, interrupt) {
             // A shorter measurement could not be compared with the others.
             Ok(_) if interrupt.interrupted().is_some() => break,
-            Ok(report) => report.figures(),
+            Ok(report) => case.row(arguments, &report),
             Err(error) => {
                 failure = Err(error);
                 break;
             }
         };
-        let row = case.row(arguments, figures);
         printed = printed.and_then(|()| show(grid.row(&row)));
         rows.push(row);
     }
@@ -119,7 +112,8 @@ fn report_rows(
         let held = rows.iter().filter_map(|row| row.figures.held_percent).fold(0.0, f64::max);
         let note = if held > 0.0 { HELD } else { "" };
         let json = json!({ "interrupted": interrupt.interrupted().is_some() });
-        output.write(note, json, &rows, || plot::settings(&title, &grid, &rows))?;
+        let rest = format!("{}{note}", grid.site_tables(&rows));
+        output.write(&rest, json, &rows, || plot::sweep::draw(&title, &grid, &rows))?;
     }
     failure.and(printed.map_err(Into::into))
 }
@@ -132,27 +126,25 @@ struct BenchOutput {
 }
 
 impl BenchOutput {
-    /// Writes the results of each site. `clients` have divided the keys of the workload among them.
+    /// Writes the results of each site.
     fn sites(
         self,
+        report: &WideAreaReport,
         stats: &[ReplicaStats],
-        options: &ClusterOptions,
-        (workload, clients): (&Workload, usize),
+        case: &Case,
         how: &str,
         rows: &[Row],
     ) -> anyhow::Result<()> {
-        let Workload { conflict, keys, zipf, .. } = *workload;
-        let topology = options.topology.as_deref().expect("only a topology has sites");
-        let mut report = WideAreaReport::new(topology, conflict, stats);
+        let Workload { conflict, keys, zipf, .. } = case.plan.load.workload;
+        let options = &case.options;
         let mut conflicts = format!("{conflict}% conflicts");
-        if workload.shares_keys(clients) {
-            // The published figures are for clients with their own keys.
-            report.sites.iter_mut().for_each(|site| site.published_p50_ms = None);
+        if case.shares_keys {
             conflicts = format!("{keys} common keys with zipf {zipf}");
             if conflict > 0.0 {
                 conflicts = format!("{conflicts}, {conflict}% on one more");
             }
         }
+        conflicts.push_str(&loss_remark(options));
         let mut total = ReplicaStats::default();
         for site in stats {
             total.add(site);
@@ -170,14 +162,14 @@ impl BenchOutput {
             report.table(),
             held_note(held),
         );
-        let mut json = serde_json::to_value(&report)?;
+        let mut json = serde_json::to_value(report)?;
         json["keys"] = keys.into();
         json["zipf"] = zipf.into();
         json["held"] = held.into();
         if differs {
             conflicts.push_str(" (published: with --single-acceptor)");
         }
-        self.write(&table, json, rows, || plot::sites(&report, &conflicts))
+        self.write(&table, json, rows, || plot::sites(report, &conflicts))
     }
 
     fn write(
@@ -317,18 +309,23 @@ fn target(
         return Ok((BenchmarkTarget::Running(addresses.clone()), description));
     }
     let options = &case.options;
-    let delay = options.delay.map(|delay| format!(", {} per message", time_word(delay)));
+    let delay = options.delay.map(|delay| format!(", {delay} per message"));
     let description = format!(
-        "{} replicas in this process, {}, {}, {}, answers on {}{}",
+        "{} replicas in this process, {}, {}, {}, answers on {}{}{}",
         options.replicas,
         if options.thrifty { "thrifty" } else { "not thrifty" },
         batching(options),
         if options.data.is_some() { "on disk" } else { "in memory" },
         arguments.behaviour.reply_on.name(),
         delay.unwrap_or_default(),
+        loss_remark(options),
     );
     let cluster = EmbeddedCluster::start(options, None, runtime.handle())?;
     Ok((BenchmarkTarget::Embedded(cluster), description))
+}
+
+fn loss_remark(options: &ClusterOptions) -> String {
+    options.loss.map(|percent| format!(", {percent}% lost")).unwrap_or_default()
 }
 
 fn batching(options: &ClusterOptions) -> &'static str {

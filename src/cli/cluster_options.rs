@@ -69,15 +69,18 @@ pub(crate) fn script_options(arguments: &ClusterArguments) -> anyhow::Result<Clu
     })
 }
 
-/// Returns a built-in topology, or reads one from a file.
-pub(crate) fn read_topology(word: &Path) -> Result<Arc<Topology>, UsageError> {
-    if let Some(built_in) = word.to_str().and_then(topology::named) {
-        return Ok(built_in.into());
-    }
-    let text = read_text(word, FileKind::Topology).map_err(|error| {
-        UsageError(format!("{error}; the built-in topologies are {}", topology::NAMES.join(", ")))
-    })?;
-    let parsed = topology::parse(&text).map(Arc::new);
+/// Returns a built-in topology, or reads one from a file. It has the chosen `sites`, or else all.
+pub(crate) fn read_topology(word: &Path, sites: &[String]) -> Result<Arc<Topology>, UsageError> {
+    let text = match word.to_str().and_then(topology::text_of) {
+        Some(built_in) => built_in.to_owned(),
+        None => read_text(word, FileKind::Topology).map_err(|error| {
+            UsageError(format!(
+                "{error}; the built-in topologies are {}",
+                topology::NAMES.join(", ")
+            ))
+        })?,
+    };
+    let parsed = topology::parse_sites(&text, sites).map(Arc::new);
     parsed.map_err(|reason| UsageError(format!("{}: {reason}", word.display())))
 }
 
@@ -104,7 +107,11 @@ pub(crate) fn cluster_options(
     default: usize,
     behaviour: &Behaviour,
 ) -> Result<ClusterOptions, UsageError> {
-    let topology = behaviour.topology.as_deref().map(read_topology).transpose()?;
+    let topology = behaviour
+        .topology
+        .as_deref()
+        .map(|word| read_topology(word, &behaviour.sites))
+        .transpose()?;
     let replicas = cluster_size(requested, topology.as_deref(), behaviour.single_acceptor)?;
     let order = if topology.is_some() { QuorumOrder::Nearest } else { QuorumOrder::Ring };
     let lowered = behaviour.threshold.iter().map(|(name, value)| (name.as_str(), *value));

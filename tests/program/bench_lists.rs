@@ -1,6 +1,6 @@
 //! `bench` with lists of settings.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use predicates::str::contains;
 use serde_json::Value;
@@ -49,6 +49,62 @@ fn each_setting_has_a_row_with_the_costs_of_the_protocol() {
 }
 
 #[test]
+fn losses_and_a_range_of_delays_make_a_tail() {
+    let folder = TempDir::new().unwrap();
+    let line = "bench --virtual --delay 20ms..60ms --loss 0,5 --duration 5s --json";
+    let json: Value =
+        serde_json::from_slice(&run(folder.path(), line).success().get_output().stdout).unwrap();
+    let figure = |row: usize, name: &str| json["rows"][row][name].as_f64().unwrap();
+    assert_eq!(
+        ["delay_ms", "delay_max_ms", "loss_percent"].map(|name| figure(1, name).to_string()),
+        ["20", "60", "5"]
+    );
+    assert!(figure(0, "latency_p50_ms") < 100.0 && figure(0, "latency_p99_ms") <= 120.0, "{json}");
+    assert!(figure(1, "latency_p99_ms") > 300.0, "{json}");
+}
+
+#[test]
+fn a_sweep_keeps_each_site_and_the_single_leader() {
+    let folder = TempDir::new().unwrap();
+    let line = "bench --virtual --topology revisited-5 --sites JP,VA,CA --conflict 0,100 --duration 3s \
+                --csv out.csv --plot out.svg";
+    let output = run(folder.path(), line).success().get_output().stdout.clone();
+    let words = String::from_utf8(output).unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(words.contains("commit p50, ms JP VA CA conflict 0 % "), "{words}");
+    assert!(words.contains("one leader in CA, at best "), "{words}");
+    let mut reader = csv::Reader::from_path(folder.path().join("out.csv")).unwrap();
+    let rows: Vec<BTreeMap<String, String>> = reader.deserialize().map(Result::unwrap).collect();
+    assert_eq!(
+        ["VA_commit_p50_ms", "VA_single_leader_ms"].map(|name| &*rows[0][name]),
+        ["64", "128"]
+    );
+    assert_eq!(rows[1]["VA_commit_p50_ms"], "128");
+    assert_labels(
+        &folder.path().join("out.svg"),
+        &["JP", "conflict 100 %", "one leader in CA, at best"],
+    );
+}
+
+#[test]
+fn many_series_have_their_own_colours_and_names() {
+    let folder = TempDir::new().unwrap();
+    let line = "bench --virtual --replicas 3,5 --delay 50ms,60ms..70ms --loss 0,1,2,3,4 --conflict 0,9 \
+                --in-flight 5 --warm-up 0s --duration 300ms --plot out.svg";
+    run(folder.path(), line).success();
+    let file = folder.path().join("out.svg");
+    assert_labels(
+        &file,
+        &["replicas 3, delay 50ms, loss 0 %", "replicas 5, delay 60ms..70ms, loss 4 %"],
+    );
+    let svg = std::fs::read_to_string(file).unwrap();
+    let picture = roxmltree::Document::parse(&svg).unwrap();
+    let bars = picture.descendants().filter(|node| node.has_tag_name("rect"));
+    let colours: BTreeSet<_> = bars.filter_map(|bar| bar.attribute("fill")).collect();
+    // The background is one more.
+    assert_eq!(colours.len(), 21, "{colours:?}");
+}
+
+#[test]
 fn on_grpc_the_delay_acts_and_batches_save_messages() {
     let folder = TempDir::new().unwrap();
     let line = "bench --delay 20ms --batching on,off --clients 3 --in-flight 60 --count 240 --warm-up 0s --json";
@@ -70,6 +126,10 @@ fn an_option_that_cannot_act_is_refused_before_any_measurement() {
         ("--virtual --delay 50ms,0s", "at least 1ms"),
         ("--config config.json --no-thrifty", "cannot be used with"),
         ("--config config.json --delay 5ms", "cannot be used with"),
+        ("--config config.json --loss 5", "cannot be used with"),
+        ("--loss 51", "from 0 to 50"),
+        ("--delay 60ms..20ms", "such as 50ms or 20ms..60ms"),
+        ("--sites VA,CA,JP", "--topology"),
         ("--replicas 3,4", "3, 5, 7 or 9"),
         ("--replicas 3,5 --single-acceptor", "needs 3 replicas, not 5"),
         ("--conflict 0,5 --watch", "take no lists"),

@@ -37,6 +37,7 @@ fn a_virtual_benchmark_prints_and_plots_each_site() {
     let virginia = json!({
         "site": "VA", "commit_p50_ms": 64.0, "commit_p99_ms": 64.0, "execute_p50_ms": 64.0,
         "execute_p99_ms": 64.0, "fast_share": 1.0, "closed_form_ms": 64.0, "published_p50_ms": 64.0,
+        "single_leader_ms": 118.0,
     });
     assert_eq!(result["sites"][0], virginia);
     assert_labels(&folder.path().join("p.svg"), &["VA", "EU", "published", "measured p99"]);

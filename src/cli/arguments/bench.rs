@@ -9,6 +9,8 @@ use crate::cli::arguments::known_values::{KnownValues, SIZES, parse_cluster_size
 use crate::cli::arguments::outputs::file_of;
 use crate::cli::arguments::replica_options::Behaviour;
 use crate::cli::arguments::tls::TlsArguments;
+use epaxos_core::script::words;
+use epaxos_observe::network::links::Delay;
 
 /// The arguments of `bench`.
 #[derive(Clone, Debug, Args)]
@@ -31,9 +33,12 @@ pub(crate) struct BenchArguments {
     /// Combine waiting proposals into batches, or not [default: on]
     #[arg(long, value_name = "on,off", value_enum, value_delimiter = ',', hide_possible_values = true, conflicts_with_all = ["batch", "no_batch"], help_heading = "Cluster")]
     pub batching: Vec<Switch>,
-    /// Let every message between replicas take TIME, up to 10s
+    /// Let every message between replicas take TIME, up to 10s, or a random time such as 20ms..60ms
     #[arg(long, value_name = "TIME,...", value_delimiter = ',', value_parser = parse_delay, conflicts_with = "topology", help_heading = "Network")]
-    pub delay: Vec<Duration>,
+    pub delay: Vec<Delay>,
+    /// Lose this percentage of the messages between replicas, up to 50
+    #[arg(long, value_name = "PERCENT,...", value_delimiter = ',', value_parser = parse_loss, help_heading = "Network")]
+    pub loss: Vec<u32>,
     /// Measure the running cluster whose addresses are in FILE, instead of a new cluster
     #[arg(long, value_name = "FILE", conflicts_with_all = of_new_replicas(), help_heading = "Cluster")]
     pub config: Option<PathBuf>,
@@ -127,13 +132,20 @@ pub(crate) enum Switch {
 fn of_new_replicas() -> Vec<Id> {
     let behaviour = Behaviour::augment_args(Command::new("behaviour"));
     let ids = behaviour.get_arguments().map(|argument| argument.get_id().clone());
-    ids.filter(|id| id != "seed").chain(["thrifty", "batching", "delay"].map(Id::from)).collect()
+    ids.filter(|id| id != "seed")
+        .chain(["thrifty", "batching", "delay", "loss"].map(Id::from))
+        .collect()
 }
 
-fn parse_delay(text: &str) -> Result<Duration, String> {
-    let delay =
-        humantime::parse_duration(text).ok().filter(|delay| *delay <= Duration::from_secs(10));
-    delay.ok_or_else(|| "expected a time of at most 10s, such as 50ms".to_owned())
+fn parse_delay(text: &str) -> Result<Delay, String> {
+    let delay = words::delay(text).ok().filter(|delay| delay.max <= Duration::from_secs(10));
+    delay.ok_or_else(|| "expected a time of at most 10s, such as 50ms or 20ms..60ms".to_owned())
+}
+
+/// With more loss, hardly a command would be answered.
+fn parse_loss(text: &str) -> Result<u32, String> {
+    let percent = text.trim_end_matches('%').parse().ok().filter(|percent| *percent <= 50);
+    percent.ok_or_else(|| "expected a whole number from 0 to 50".to_owned())
 }
 
 fn parse_positive(text: &str) -> Result<usize, String> {
@@ -168,6 +180,7 @@ Examples:
   epaxos-tui bench --in-flight 1 --call unary
   epaxos-tui bench --rate 20000 --conflict 100
   epaxos-tui bench --virtual --delay 50ms --replicas 3,5 --conflict 0,25,100 --csv out.csv --plot out.svg
+  epaxos-tui bench --virtual --delay 20ms..60ms --loss 0,1,5 --conflict 0,50
   epaxos-tui bench --thrifty on,off --batching on,off
   epaxos-tui bench --topology sosp-5 --virtual --conflict 2 --plot sites.svg
   epaxos-tui bench --config config.json --json

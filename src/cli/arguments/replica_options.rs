@@ -55,6 +55,15 @@ pub(crate) struct Behaviour {
     /// Place the replicas at distant sites: revisited-5, sosp-5, sosp-3, fantoch-aws-5, or a file
     #[arg(long, value_name = "NAME|FILE", value_parser = KnownValues::new(PathBufValueParser::new(), topology::NAMES), hide_possible_values = true, value_hint = ValueHint::AnyPath, help_heading = "Network")]
     pub topology: Option<PathBuf>,
+    /// Take only these sites of --topology, for R0, R1 and so on
+    #[arg(
+        long,
+        value_name = "NAME,...",
+        value_delimiter = ',',
+        requires = "topology",
+        help_heading = "Network"
+    )]
+    pub sites: Vec<String>,
     /// Delay every Commit by TIME, such as 10s, so that conflicts are easy to produce
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, help_heading = "Network")]
     pub commit_delay: Option<Duration>,

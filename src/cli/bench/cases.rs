@@ -5,13 +5,15 @@ use std::time::Duration;
 use crate::bench::BenchmarkPlan;
 use crate::bench::load::{CallMode, Limit, Load};
 use crate::bench::pacing::Pace;
-use crate::bench::report::Figures;
+use crate::bench::report::BenchmarkReport;
 use crate::bench::settings::{Conditions, Row, Setting};
+use crate::bench::wide_area::WideAreaReport;
 use crate::bench::workload::Workload;
 use crate::cli::arguments::bench::{BenchArguments, CallKindArgument, Switch};
 use crate::cli::cluster_options::{cluster_options, read_config};
 use crate::cli::error::UsageError;
 use epaxos_core::script::topology;
+use epaxos_observe::network::links::Delay;
 use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_server::ClusterOptions;
 use epaxos_server::net::formats::limits::VALUE_MAX;
@@ -24,13 +26,16 @@ pub(super) struct Case {
     pub running: Option<Vec<String>>,
     /// The value of `--replicas`.
     pub requested: Option<usize>,
+    /// Whether several clients use the same keys, apart from the conflicts.
+    pub shares_keys: bool,
 }
 
 /// One value of each list. `None` stands for the default.
 #[derive(Clone, Copy, Default)]
 struct Choice {
     replicas: Option<usize>,
-    delay: Option<Duration>,
+    delay: Option<Delay>,
+    loss: Option<u32>,
     thrifty: Option<Switch>,
     batching: Option<Switch>,
     in_flight: Option<usize>,
@@ -47,7 +52,9 @@ impl Case {
         };
         Setting {
             replicas: self.running.as_ref().map_or(self.options.replicas, Vec::len),
-            delay_ms: self.options.delay.map(millis),
+            delay_ms: self.options.delay.map(|delay| millis(delay.min)),
+            delay_max_ms: self.options.delay.map(|delay| millis(delay.max)),
+            loss_percent: self.options.loss,
             thrifty: is_own.then_some(self.options.thrifty),
             batching: is_own.then_some(self.options.batch),
             in_flight,
@@ -57,7 +64,7 @@ impl Case {
     }
 
     /// Returns the figures of a measurement with all that has determined them.
-    pub(super) fn row(&self, arguments: &BenchArguments, figures: Figures) -> Row {
+    pub(super) fn row(&self, arguments: &BenchArguments, report: &BenchmarkReport) -> Row {
         let load = &self.plan.load;
         let own = self.running.is_none().then_some(&self.options);
         let (duration, count) = match load.limit {
@@ -85,7 +92,20 @@ impl Case {
             count,
             seed: load.workload.seed,
         };
-        Row { setting: self.setting(), figures, conditions }
+        let sites = self.sites(report).map(|sites| sites.sites).unwrap_or_default();
+        Row { setting: self.setting(), figures: report.figures(), conditions, sites }
+    }
+
+    /// Returns the results of each site, if the cluster has a topology.
+    pub(super) fn sites(&self, report: &BenchmarkReport) -> Option<WideAreaReport> {
+        let topology = self.options.topology.as_deref()?;
+        let stats = &report.rounds.first()?.cluster.by_replica;
+        let mut sites = WideAreaReport::new(topology, self.plan.load.workload.conflict, stats);
+        // The published figures are for clients with their own keys, on a sound network.
+        if self.shares_keys || self.options.loss > Some(0) {
+            sites.sites.iter_mut().for_each(|site| site.published_p50_ms = None);
+        }
+        Some(sites)
     }
 }
 
@@ -98,6 +118,7 @@ pub(super) fn all(arguments: &BenchArguments) -> anyhow::Result<Vec<Case>> {
     let mut choices = vec![Choice::default()];
     vary(&mut choices, &arguments.replicas, |choice, value| choice.replicas = Some(value))?;
     vary(&mut choices, &arguments.delay, |choice, value| choice.delay = Some(value))?;
+    vary(&mut choices, &arguments.loss, |choice, value| choice.loss = Some(value))?;
     vary(&mut choices, &arguments.thrifty, |choice, value| choice.thrifty = Some(value))?;
     vary(&mut choices, &arguments.batching, |choice, value| choice.batching = Some(value))?;
     vary(&mut choices, &arguments.in_flight, |choice, value| choice.in_flight = Some(value))?;
@@ -153,7 +174,7 @@ fn check(arguments: &BenchArguments, settings: usize) -> Result<(), UsageError> 
         {
             "in virtual time only messages take time, so --virtual needs --delay or --topology"
         }
-        () if is_virtual && arguments.delay.iter().any(|delay| *delay < VIRTUAL_DELAY_MIN) => {
+        () if is_virtual && arguments.delay.iter().any(|delay| delay.max < VIRTUAL_DELAY_MIN) => {
             "--virtual needs a --delay of at least 1ms"
         }
         () if arguments.behaviour.single_acceptor && arguments.thrifty.contains(&Switch::Off) => {
@@ -176,6 +197,7 @@ fn case(arguments: &BenchArguments, choice: Choice) -> anyhow::Result<Case> {
         hold_after: arguments.behaviour.hold_after(Some(HOLD_AFTER)),
         data: arguments.data.clone(),
         delay: choice.delay,
+        loss: choice.loss,
         // A fixed timeout would fire before the reply to a slow message.
         adaptive_timeouts: usual.adaptive_timeouts || choice.delay.is_some(),
         thrifty: choice.thrifty.map_or(usual.thrifty, |switch| switch == Switch::On),
@@ -191,7 +213,11 @@ fn case(arguments: &BenchArguments, choice: Choice) -> anyhow::Result<Case> {
     }
     let config = arguments.config.as_deref().map(|path| read_config(path, choice.replicas));
     let running = config.transpose()?.map(|config| config.addresses());
-    Ok(Case { options, plan, running, requested: choice.replicas })
+    // In virtual time, each command in flight has a client of its own.
+    let clients =
+        choice.in_flight.filter(|_count| arguments.virtual_time).unwrap_or(plan.load.clients);
+    let shares_keys = plan.load.workload.shares_keys(clients);
+    Ok(Case { options, plan, running, requested: choice.replicas, shares_keys })
 }
 
 /// Returns the number of clients and their pace. `sites` is the size of the topology, if any.
@@ -222,7 +248,7 @@ fn plan(
     sites: Option<usize>,
 ) -> Result<BenchmarkPlan, UsageError> {
     let (clients, pace) = clients(arguments, choice, sites)?;
-    let round_trips = |count: u32| choice.delay.unwrap_or_default().saturating_mul(2 * count);
+    let round_trips = |count: u32| choice.delay.unwrap_or_default().max.saturating_mul(2 * count);
     let duration = match (sites, arguments.virtual_time) {
         (Some(_), true) => Duration::from_mins(2),
         (Some(_), false) => Duration::from_secs(20),

@@ -72,7 +72,15 @@ fn the_rows_of_a_benchmark_have_all_that_determines_their_figures() {
         let shown = ["reads_percent", "zipf", "reply_on", "topology", "virtual"]
             .map(|name| row[name].clone());
         assert_eq!(shown, [json!(30.0), json!(0.5), json!("commit"), topology, json!(true)]);
-        assert!(cluster.read_file("out.csv").lines().next().unwrap().split(',').eq(row.keys()));
+        let csv = cluster.read_file("out.csv");
+        // Each site has columns of its own, such as `CA_commit_p50_ms`.
+        let columns = csv
+            .lines()
+            .next()
+            .unwrap()
+            .split(',')
+            .filter(|name| !name.starts_with(char::is_uppercase));
+        assert!(columns.eq(row.keys().filter(|key| *key != "sites")));
     }
 }
 

@@ -25,15 +25,20 @@ use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 /// The names of the built-in topologies.
 pub const NAMES: [&str; 4] = ["revisited-5", "sosp-5", "sosp-3", "fantoch-aws-5"];
 
-static BUILT_IN: LazyLock<[Topology; NAMES.len()]> = LazyLock::new(|| {
-    let texts = [
-        include_str!("../../assets/topologies/revisited-5.topology"),
-        include_str!("../../assets/topologies/sosp-5.topology"),
-        include_str!("../../assets/topologies/sosp-3.topology"),
-        include_str!("../../assets/topologies/fantoch-aws-5.topology"),
-    ];
-    texts.map(|text| parse(text).expect("a test reads the built-in topologies"))
-});
+const TEXTS: [&str; NAMES.len()] = [
+    include_str!("../../assets/topologies/revisited-5.topology"),
+    include_str!("../../assets/topologies/sosp-5.topology"),
+    include_str!("../../assets/topologies/sosp-3.topology"),
+    include_str!("../../assets/topologies/fantoch-aws-5.topology"),
+];
+
+static BUILT_IN: LazyLock<[Topology; NAMES.len()]> =
+    LazyLock::new(|| TEXTS.map(|text| parse(text).expect("a test reads the built-in topologies")));
+
+/// Returns the file of the built-in topology with this name.
+pub fn text_of(name: &str) -> Option<&'static str> {
+    NAMES.iter().position(|own| *own == name).map(|index| TEXTS[index])
+}
 
 /// Returns the built-in topology with this name.
 pub fn named(name: &str) -> Option<Topology> {
@@ -48,11 +53,17 @@ pub fn name_of(topology: &Topology) -> Option<&'static str> {
 /// Parses the text of a file: pairs of sites, or a table. `#` begins a comment. An error names its
 /// line.
 pub fn parse(text: &str) -> Result<Topology, String> {
+    parse_sites(text, &[])
+}
+
+/// Like [`parse`], for the `chosen` sites in their order. Without any, takes all.
+pub fn parse_sites(text: &str, chosen: &[String]) -> Result<Topology, String> {
+    let empty = Builder::of_sites(chosen)?;
     let lines = text.lines().map(|line| line.split('#').next().unwrap_or_default());
     let lines: Vec<_> = (1..).zip(lines).collect();
     let table = || {
-        let mut builder = Builder::default();
-        matrix::add(&mut builder, text).and_then(|()| complete(builder.topology))
+        let mut builder = empty.clone();
+        matrix::add(&mut builder, text).and_then(|()| complete(builder.finish()?))
     };
     if !lines.iter().any(|(_, line)| line.contains('=') && !line.starts_with("sep=")) {
         return table();
@@ -60,9 +71,9 @@ pub fn parse(text: &str) -> Result<Topology, String> {
     let words = lines.iter().flat_map(|(number, line)| {
         pairs::words(line).into_iter().map(move |word| (format!("line {number}: "), word))
     });
-    let mut builder = Builder::default();
+    let mut builder = empty.clone();
     match pairs::add(&mut builder, &words.collect::<Vec<_>>()) {
-        Ok(()) => complete(builder.topology),
+        Ok(()) => complete(builder.finish()?),
         // The sign may be part of a remark.
         Err(reason) => table().or(Err(reason)),
     }

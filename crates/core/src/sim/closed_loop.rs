@@ -8,7 +8,7 @@ use fastrand::Rng;
 
 use crate::sim::replicas::Replicas;
 use epaxos_observe::events::cluster_event::{ClusterConfig, Effect, StepInput};
-use epaxos_observe::network::conditions::NetworkConditions;
+use epaxos_observe::network::conditions::{Delivery, NetworkConditions};
 use epaxos_protocol::event::Reply;
 use epaxos_protocol::terms::command::{Client, Command, Operation, RequestId};
 use epaxos_protocol::terms::id::ReplicaId;
@@ -52,7 +52,7 @@ enum Arrival {
 
 impl ClosedLoop {
     /// Creates the cluster and its clients, which wait for `think` after each answer. Of the
-    /// conditions, only the delays apply. A message takes at least a microsecond.
+    /// conditions, only the delays and the losses apply. A message takes at least a microsecond.
     pub fn new(
         config: &ClusterConfig,
         conditions: NetworkConditions,
@@ -140,6 +140,9 @@ impl ClosedLoop {
                 match effect {
                     Effect::Send(envelope) => {
                         self.sent[replica.index()] += 1;
+                        if self.conditions.delivery_of(&envelope) == Delivery::Lost {
+                            continue;
+                        }
                         let delay = self.conditions.delay_of(&envelope).unwrap_or_default();
                         let delay = delay.max(Duration::from_micros(1));
                         self.schedule(now + delay, Arrival::Message(envelope));

@@ -58,7 +58,9 @@ pub struct ClusterOptions {
     /// The sites of the replicas. The gates delay each message by the distance.
     pub topology: Option<Arc<Topology>>,
     /// The time that every message between replicas takes.
-    pub delay: Option<Duration>,
+    pub delay: Option<Delay>,
+    /// The percentage of these messages that is lost.
+    pub loss: Option<u32>,
     /// Whether waiting proposals form batches.
     pub batch: bool,
     /// Whether the commands of the monitor or the script get one instance each even so. A burst of more
@@ -136,6 +138,7 @@ impl ClusterOptions {
             resumes_snapshots: false,
             topology: None,
             delay: None,
+            loss: None,
             batch: false,
             separate_commands: false,
             reply_on: ReplyOn::default(),
@@ -166,11 +169,14 @@ impl ClusterOptions {
         let delay = self.commit_delay.map(|delay| (commits, Delay::fixed(delay)));
         let delays = delay.into_iter().collect();
         let mut link_delays = PerLink::default();
-        link_delays.set(None, Delay::fixed(self.delay.unwrap_or_default()));
+        link_delays.set(None, self.delay.unwrap_or_default());
+        let mut loss = PerLink::default();
+        loss.set(None, self.loss.unwrap_or(0));
         NetworkConditions {
             paused: self.paused,
             delays,
             link_delays,
+            loss,
             topology: self.topology.clone(),
             seed: self.seed,
             ..NetworkConditions::default()

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use super::builder::Builder;
+use super::builder::{Builder, too_many_sites};
 use super::measure::{Measure, is_time, names_times};
 use epaxos_observe::network::links::LinkId;
 use epaxos_observe::text::count::counted;
 use epaxos_observe::text::time::time_word;
+use epaxos_protocol::terms::id::REPLICAS_MAX;
 use epaxos_protocol::terms::quorum::CLUSTER_SIZES;
 
 /// Adds the times of a table. The sites have the order of the columns.
@@ -47,7 +48,12 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     }
     let sites: Vec<_> = heading[usize::from(has_corner)..].iter().map(|cell| name(cell)).collect();
     let (sites, mut rows) = without_remarks(&sites, rows);
-    for (index, site) in sites.iter().enumerate() {
+    // Chosen sites have their order already.
+    let unordered = if builder.has_choice() { &[] } else { &sites[..] };
+    if unordered.len() > REPLICAS_MAX {
+        return Err(format!("line {first}: {}", too_many_sites()));
+    }
+    for (index, site) in unordered.iter().enumerate() {
         let id = builder.site(site).map_err(|reason| format!("line {first}: {reason}"))?;
         if id.index() != index {
             return Err(format!("line {first}: {site} has two columns"));
@@ -241,6 +247,9 @@ fn add_row(
     measure: Measure,
 ) -> Result<(), String> {
     let from = name(&cells[0]);
+    if builder.chosen(&from).is_none() {
+        return Ok(());
+    }
     let Some(from) = column_of(sites, &from).map(|column| &sites[column]) else {
         return Err(format!("\"{from}\" has no column; the columns are {}", sites.join(", ")));
     };
@@ -262,6 +271,13 @@ fn add_cell(
     cell: &str,
     measure: Measure,
 ) -> Result<(), String> {
+    let [Some(from), Some(to)] = &[from, to].map(|label| builder.chosen(label)) else {
+        return Ok(());
+    };
+    if builder.has_choice() && from == to {
+        // A list may have the time within a site.
+        return Ok(());
+    }
     let time = measure.round_trip(cell).map_err(|why| format!("\"{cell}\" for {to}: {why}"))?;
     let link = LinkId { from: builder.site(from)?, to: builder.site(to)? };
     let back = builder.topology.round_trips.of(link);

@@ -31,7 +31,10 @@ fn add_word(builder: &mut Builder, word: &str, sites: &BTreeSet<&str>) -> Result
     if from == to {
         return Err(expected());
     }
-    builder.add(from, to, time)
+    match [from, to].map(|label| builder.chosen(label)) {
+        [Some(from), Some(to)] => builder.add(&from, &to, time),
+        _ => Ok(()),
+    }
 }
 
 /// Returns the words of a line. Spaces around a sign and before a unit separate nothing.

@@ -117,3 +117,40 @@ fn an_error_names_its_line_and_cause() {
         assert!(found.starts_with(error), "{found}");
     }
 }
+
+fn chosen(text: &str, sites: &str) -> Result<String, String> {
+    let sites: Vec<_> = sites.split(',').map(str::to_owned).collect();
+    parse_sites(text, &sites).map(|topology| to_words(&topology))
+}
+
+#[test]
+fn the_chosen_sites_of_fifty_come_in_their_order() {
+    let label = |site: u32| format!("Region (No. {site}) site-{site}");
+    let cell = |from: u32, to: u32| {
+        if from + to == 90 { "n/a".to_owned() } else { (from + to).to_string() }
+    };
+    let row =
+        |from| (0..50).map(|to| cell(from, to)).fold(label(from), |row, cell| row + "," + &cell);
+    let heading = (0..50).map(label).fold("from/to".to_owned(), |row, cell| row + "," + &cell);
+    let table = (0..50).map(row).fold(heading, |table, row| table + "\n" + &row);
+    let pairs = || (0..50).flat_map(|from| (0..50).map(move |to| (from, to)));
+    let list: Vec<_> =
+        pairs().map(|(from, to)| format!("site-{from},site-{to},{}", from + to)).collect();
+    let words = pairs().filter(|(from, to)| from < to);
+    let words: Vec<_> =
+        words.map(|(from, to)| format!("site-{from}/site-{to}={}ms", from + to)).collect();
+    for text in [table, list[1..].join("\n"), words.join("\n")] {
+        let three = chosen(&text, "site-49,SITE-3,site-10");
+        assert_eq!(
+            three.as_deref(),
+            Ok("site-49/SITE-3=52ms site-49/site-10=59ms SITE-3/site-10=13ms")
+        );
+        let refusal = chosen(&text, "site-1,site-2,site-77").unwrap_err();
+        assert!(
+            refusal.starts_with("no time leads from site-77") && refusal.contains("site-40"),
+            "{refusal}"
+        );
+        assert!(parse(&text).unwrap_err().contains("--sites"), "{:?}", parse(&text));
+    }
+    assert_eq!(chosen("a-b=1ms", "a,b,a"), Err("--sites has a twice".to_owned()));
+}
