@@ -18,6 +18,7 @@ use epaxos_observe::network::conditions::{Delivery, NetworkConditions};
 use epaxos_observe::network::links::LinkId;
 use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_protocol::terms::message::Envelope;
+use epaxos_protocol::terms::quorum::ReplicaSet;
 use epaxos_protocol::terms::time::Time;
 
 /// A branch under construction.
@@ -32,6 +33,8 @@ pub struct Experiment {
     /// The next step of the original run, and the number of its steps. A live run has more by now.
     next: u64,
     end: u64,
+    /// The replicas whose processes have ended. No step says so.
+    killed: ReplicaSet,
     fork: Option<Fork>,
 }
 
@@ -42,6 +45,8 @@ struct Fork {
     cluster: SimulatedCluster,
     /// The time of the fork on the original's clock, and on that of the branch.
     times: [Time; 2],
+    /// The latest step of the original, until the branch has reached its time.
+    ahead: Option<OriginalStep>,
 }
 
 impl RunTree {
@@ -76,9 +81,7 @@ impl RunTree {
             });
         }
         // A monitor that attaches first gets the state of each replica.
-        let is_shown =
-            |step: &&ReplayStep| matches!(step.input, ReplayInput::Show(_) | ReplayInput::Load(_));
-        let shown = self.steps(of, 0).take_while(is_shown).count() as u64;
+        let shown = self.steps(of, 0).take_while(|step| shows_state(step)).count() as u64;
         Ok(Experiment {
             change: change.clone(),
             name: name.map(|name| self.check_new_name(name)).transpose()?,
@@ -87,11 +90,12 @@ impl RunTree {
             first: first.max(shown),
             next: 0,
             end,
+            killed: ReplicaSet::NONE,
             fork: None,
         })
     }
 
-    /// Takes about this many further steps. Returns whether the branch is complete. An error removes the branch.
+    /// Takes up to this many further steps, in either run. Returns whether the branch is complete. An error removes the branch.
     pub fn continue_experiment(
         &mut self,
         experiment: &mut Experiment,
@@ -133,11 +137,16 @@ impl Experiment {
     }
 
     fn advance(&mut self, tree: &mut RunTree, steps: u64) -> Result<bool, String> {
-        let most = self.steps_taken().saturating_add(steps);
-        while self.steps_taken() < most {
-            if self.next < self.end {
-                self.repeat_step(tree)?;
-                self.next += 1;
+        if self.branch().is_some_and(|branch| tree.get(branch).is_none()) {
+            return Err("the branch was deleted".to_owned());
+        }
+        for _ in 0..steps {
+            if let Some(mut fork) = self.fork.take_if(|fork| fork.ahead.is_some()) {
+                let done = self.catch_up(&mut fork, tree);
+                self.fork = Some(fork);
+                done?;
+            } else if self.next < self.end {
+                self.replay_original(tree)?;
             } else if !self.run_on(tree)? {
                 return Ok(true);
             }
@@ -145,40 +154,51 @@ impl Experiment {
         Ok(false)
     }
 
-    fn steps_taken(&self) -> u64 {
-        self.next + self.fork.as_ref().map_or(0, |fork| fork.cluster.view().log.len())
-    }
-
-    /// Replays the next step of the original, and lets the branch reach its time.
-    fn repeat_step(&mut self, tree: &mut RunTree) -> Result<(), String> {
+    /// Replays the next step of the original. The branch forks before it, if the change may affect it.
+    fn replay_original(&mut self, tree: &mut RunTree) -> Result<(), String> {
         let step = tree.step(self.parent, self.next).ok_or("the branch was deleted")?.clone();
         let settings = tree.settings(self.parent, self.next);
-        let killed: Vec<_> =
-            settings.iter().flat_map(|own| &own.changes).filter_map(Change::lost).collect();
-        let conditions = settings.and_then(|own| own.conditions.as_ref());
-        let conditions = conditions.unwrap_or(&self.original.view().conditions);
-        let dropped = self.dropped_by_user(&step, conditions);
-        if self.fork.is_none() && self.next >= self.first {
-            let is_spared = |replica: &ReplicaId| self.change.spares(*replica);
-            let is_affected = match &step.input {
-                ReplayInput::Crash => is_spared(&step.replica),
-                ReplayInput::Propose(_) => self.change == RunChange::NoConflict,
-                _ => dropped.is_some() && self.change.rescues_dropped(),
-            };
-            if is_affected
-                || killed.iter().any(is_spared)
-                || self.changed(conditions) != *conditions
-            {
-                self.fork = Some(self.fork_here(tree)?);
-            }
+        for replica in settings.iter().flat_map(|own| &own.changes).filter_map(Change::lost) {
+            self.killed.insert(replica);
+        }
+        if shows_state(&step) {
+            self.killed.remove(step.replica);
         }
         let before = self.original.view().conditions.clone();
-        tree.replay_step(self.parent, self.next, &mut self.original)
-            .map_err(|error| error.to_string())?;
-        let Some(mut fork) = self.fork.take() else { return Ok(()) };
-        let done = self.follow(&mut fork, tree, &OriginalStep { step, before, killed, dropped });
-        self.fork = Some(fork);
-        done
+        let conditions = settings.and_then(|own| own.conditions.as_ref()).unwrap_or(&before);
+        let dropped = self.dropped_by_user(&step, conditions);
+        let is_first = self.fork.is_none()
+            && self.next >= self.first
+            && (self.affects(&step, dropped.is_some()) || self.changed(conditions) != *conditions);
+        let has_new_conditions = is_first || *conditions != before;
+        // Settings have no time but that of the next step. A release that has freed no message came before that.
+        let are_settings_early =
+            conditions.holds != before.holds && step.input == ReplayInput::Wake;
+        if is_first {
+            self.fork = Some(self.fork_here(tree)?);
+        }
+        let replayed = tree.replay_step(self.parent, self.next, &mut self.original);
+        replayed.map_err(|error| error.to_string())?;
+        self.next += 1;
+        let conditions = has_new_conditions.then(|| self.changed(&self.original.view().conditions));
+        if let Some(fork) = &mut self.fork {
+            let mut ahead = OriginalStep { step, conditions, dropped };
+            if are_settings_early {
+                fork.set_conditions(tree, ahead.conditions.take())?;
+            }
+            fork.ahead = Some(ahead);
+        }
+        Ok(())
+    }
+
+    /// Whether the change applies to the input of a step, or to a process that has ended before it.
+    fn affects(&self, step: &ReplayStep, is_dropped_by_user: bool) -> bool {
+        let is_affected = match step.input {
+            ReplayInput::Crash => self.change.spares(step.replica),
+            ReplayInput::Propose(_) => self.change == RunChange::NoConflict,
+            _ => is_dropped_by_user && self.change.rescues_dropped(),
+        };
+        is_affected || self.killed.iter().any(|replica| self.change.spares(replica))
     }
 
     fn changed(&self, conditions: &NetworkConditions) -> NetworkConditions {
@@ -206,65 +226,40 @@ impl Experiment {
         let mut cluster = self.original.clone();
         cluster.align_clocks();
         let times = [self.original.view().series.cluster_time(), cluster.now()];
-        Ok(Fork { branch, cluster, times })
+        Ok(Fork { branch, cluster, times, ahead: None })
     }
 
-    /// Gives the branch what the original has had up to its latest step.
-    fn follow(
-        &self,
-        fork: &mut Fork,
-        tree: &mut RunTree,
-        original: &OriginalStep,
-    ) -> Result<(), String> {
-        let OriginalStep { step, before, killed, dropped } = original;
-        let view = self.original.view();
-        // Settings have no time but that of the next step. A release that has freed no message came before that.
-        let is_early = view.conditions.holds != before.holds && step.input == ReplayInput::Wake;
-        if is_early {
-            self.pass_on_settings(fork, tree, before)?;
+    /// Runs an event of the branch before the latest step of the original, or else gives the branch that step.
+    fn catch_up(&self, fork: &mut Fork, tree: &mut RunTree) -> Result<(), String> {
+        let series = &self.original.view().series;
+        let now = fork.time_of(series.cluster_time());
+        if fork.run_event(tree, |due| due < now)? {
+            return Ok(());
         }
-        let now = fork.time_of(view.series.cluster_time());
-        while fork.run_event(tree, |due| due < now)? {}
+        let Some(OriginalStep { step, conditions, dropped }) = fork.ahead.take() else {
+            return Ok(());
+        };
         fork.cluster.set_clocks(now);
-        if !is_early {
-            self.pass_on_settings(fork, tree, before)?;
+        fork.cluster.mark_load(series.load());
+        fork.set_conditions(tree, conditions)?;
+        for replica in self.killed.iter().filter(|replica| !self.change.spares(*replica)) {
+            if fork.cluster.view().replica(replica).up {
+                fork.cluster.crash(replica)?;
+            }
         }
-        for replica in killed.iter().filter(|replica| !self.change.spares(**replica)) {
-            // A replica that has crashed before its process ended is down already.
-            fork.cluster.crash(*replica).ok();
-        }
-        let lost = dropped.as_ref().filter(|_lost| !self.change.rescues_dropped());
-        if let Some(id) = lost.and_then(|lost| corresponding(lost, &fork.cluster)) {
+        let lost = dropped.filter(|_lost| !self.change.rescues_dropped());
+        if let Some(id) = lost.and_then(|lost| corresponding(&lost, &fork.cluster)) {
             Cluster::drop(&mut fork.cluster, id)?;
-        } else if let Some(input) = self.counterpart(step, &fork.cluster) {
+        } else if let Some(input) = self.counterpart(&step, &fork.cluster) {
             let now = fork.cluster.clock_of(step.replica);
             // An input that has become impossible is left out, such as the restart of a spared replica.
-            fork.cluster.replay(&ReplayStep { now, input, ..step.clone() }).ok();
+            fork.cluster.replay(&ReplayStep { now, input, ..step }).ok();
         } else if matches!(
             step.input,
             ReplayInput::Deliver(_) | ReplayInput::Drop(_) | ReplayInput::Wake
         ) {
             fork.run_event(tree, |due| due <= now)?;
         }
-        tree.record_view(fork.branch, fork.cluster.view());
-        Ok(())
-    }
-
-    /// Gives the branch the load and the changed conditions of the original, whose conditions were these `before`.
-    fn pass_on_settings(
-        &self,
-        fork: &mut Fork,
-        tree: &mut RunTree,
-        before: &NetworkConditions,
-    ) -> Result<(), String> {
-        let view = self.original.view();
-        let is_first = tree.get(fork.branch).is_some_and(|branch| branch.shared() == self.next);
-        if is_first || view.conditions != *before {
-            let conditions = self.changed(&view.conditions);
-            tree.set_conditions(fork.branch, &conditions);
-            fork.cluster.set_conditions(conditions)?;
-        }
-        fork.cluster.mark_load(view.series.load());
         tree.record_view(fork.branch, fork.cluster.view());
         Ok(())
     }
@@ -321,13 +316,16 @@ impl Experiment {
     }
 }
 
+fn shows_state(step: &ReplayStep) -> bool {
+    matches!(step.input, ReplayInput::Show(_) | ReplayInput::Load(_))
+}
+
 /// A step of the original run, with what has led to it.
+#[derive(Clone, Debug)]
 struct OriginalStep {
     step: ReplayStep,
-    /// The conditions at the step before.
-    before: NetworkConditions,
-    /// The replicas whose processes have ended since.
-    killed: Vec<ReplicaId>,
+    /// The conditions that the branch must have from there on, if they are new.
+    conditions: Option<NetworkConditions>,
     /// Its message, if a user has dropped that.
     dropped: Option<Envelope>,
 }
@@ -336,6 +334,20 @@ impl Fork {
     /// Converts a time of the original.
     fn time_of(&self, time: Time) -> Time {
         self.times[1] + time.since(self.times[0])
+    }
+
+    /// Sets new conditions, if there are any, and records all changes since the last step.
+    fn set_conditions(
+        &mut self,
+        tree: &mut RunTree,
+        new: Option<NetworkConditions>,
+    ) -> Result<(), String> {
+        if let Some(conditions) = new {
+            tree.set_conditions(self.branch, &conditions);
+            self.cluster.set_conditions(conditions)?;
+        }
+        tree.record_view(self.branch, self.cluster.view());
+        Ok(())
     }
 
     /// Runs the next delivery or timer, if it is due in time. Returns whether it was.

@@ -16,8 +16,8 @@ use epaxos_protocol::event::TimerKind;
 
 use crate::waits::{run, run_with, tree_of};
 
-/// A load of ten seconds with these troubles, whose sizes follow from the seed. Only conflicts have many commands on
-/// one key.
+/// A load of ten seconds with these troubles, whose sizes follow from the seed. Two faults come with a few
+/// conflicts.
 fn script(seed: u64, troubles: &[Root]) -> String {
     let mut random = fastrand::Rng::with_seed(seed);
     let replica = seed % 5;
@@ -52,7 +52,11 @@ fn script(seed: u64, troubles: &[Root]) -> String {
             _ => {}
         }
     }
-    let conflict = if troubles.contains(&Root::Conflict) { random.u8(50..=100) } else { 10 };
+    let conflict = match troubles {
+        _ if troubles.contains(&Root::Conflict) => random.u8(50..=100),
+        [_only] => 0,
+        _ => 10,
+    };
     before.push(format!("load 20/s conflict={conflict}; sleep 3s"));
     [before, begin, vec!["sleep 4s".to_owned()], end, vec!["sleep 3s".to_owned()]]
         .concat()
@@ -87,11 +91,15 @@ const TROUBLES: [Root; 5] =
 fn check_single(seed: u64, trouble: Root) {
     let mut cluster = run(&script(seed, &[trouble]));
     let tail = cluster.view().tail();
-    assert_eq!(tail.shares[0].root, trouble, "seed {seed}: {tail:#?}");
+    assert_eq!(
+        [tail.shares[0].root, tail.main_share().unwrap().root],
+        [trouble; 2],
+        "seed {seed}: {tail:?}"
+    );
     assert_eq!(tail.shares.iter().map(|share| share.took).sum::<Duration>(), tail.whole);
     let (_, changed) =
         tree_of(&mut cluster).experiment(BranchId::MAIN, 0, &without(trouble)).unwrap();
-    assert!(p99(changed.view()) < p99(cluster.view()), "seed {seed}: {trouble:?}");
+    assert!(changed.view().tail().whole < tail.whole, "seed {seed}: {trouble:?}");
     let left = changed.view().tail().shares;
     assert!(left.iter().all(|share| !share.root.is_fault()), "seed {seed}: {trouble:?}: {left:#?}");
 }

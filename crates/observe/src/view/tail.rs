@@ -17,7 +17,7 @@ pub struct Tail {
     pub least: Duration,
     /// The sum of their waits.
     pub whole: Duration,
-    /// The parts of that sum, the largest first.
+    /// The parts of that sum, the largest first. The round trip that every command needs makes no tail, and is last.
     pub shares: Vec<Share>,
 }
 
@@ -43,13 +43,15 @@ impl View {
         let paths: Vec<_> = requests.iter().map(|request| self.critical_path(request)).collect();
         let parts = || paths.iter().flat_map(|path| path.iter());
         let share = |(root, took)| Share::of(root, took, parts().filter(|part| part.root == root));
-        let sums = sums(parts()).into_iter().filter(|(_, took)| !took.is_zero());
+        let mut sums = sums(parts());
+        sums.retain(|(_, took)| !took.is_zero());
+        sums.sort_by_key(|(root, _)| *root == Root::RoundTrip);
         let waits = requests.iter().filter_map(|request| request.wait(self.series.present()));
         Tail {
             requests: requests.len(),
             least: waits.min().unwrap_or_default(),
             whole: parts().map(|part| part.took).sum(),
-            shares: sums.map(share).collect(),
+            shares: sums.into_iter().map(share).collect(),
         }
     }
 }
@@ -58,10 +60,13 @@ impl Tail {
     /// Returns the share to look into first: the largest notable one of a fault, or else of another trouble, or else
     /// the largest. A fault that hits few requests hard sets the p99, although conflicts may have the larger sum.
     pub fn main_share(&self) -> Option<&Share> {
-        let notable = || self.shares.iter().filter(|share| share.took >= self.whole / NOTABLE_PART);
-        let fault = notable().find(|share| share.root.is_fault());
-        let trouble = notable().find(|share| matches!(share.root, Root::Conflict | Root::Change));
-        fault.or(trouble).or(self.shares.first())
+        let troubles = || self.shares.iter().filter(|share| share.root != Root::RoundTrip);
+        let of_troubles: Duration = troubles().map(|share| share.took).sum();
+        let fault = troubles()
+            .find(|share| share.root.is_fault() && share.took >= of_troubles / NOTABLE_PART);
+        let other = troubles()
+            .find(|share| share.root != Root::Unknown && share.took >= self.whole / NOTABLE_PART);
+        fault.or(other).or(self.shares.iter().max_by_key(|share| share.took))
     }
 
     /// Returns a share in percent.
@@ -97,7 +102,7 @@ impl Share {
     }
 }
 
-/// A trouble with less than this part of the sum does not explain a tail.
+/// A trouble with less than this part of a sum does not explain a tail.
 const NOTABLE_PART: u32 = 10;
 
 /// A timer that has ended less than this part of a share is not what makes it expensive.

@@ -6,11 +6,12 @@ use epaxos_observe::control::request::Report;
 use epaxos_observe::events::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use epaxos_observe::metrics::series::{Request, Stage};
 use epaxos_observe::text::time::short_time;
+use epaxos_protocol::terms::id::ReplicaId;
 use epaxos_screens::RunKind;
 use epaxos_screens::app::screen_event::ScreenEvent;
 use epaxos_screens::command::ids::PaneId;
 
-use super::{after, assert_shows};
+use super::{after, assert_shows, report};
 use crate::commands::every_row::go;
 use crate::front_ends::plain::pipe;
 use crate::{SMALL, assert_screen};
@@ -192,4 +193,19 @@ fn a_sleep_that_a_pause_cuts_short_does_not_age_the_requests() {
     let last_step = view.log.iter().next_back().unwrap().time;
     assert!(view.conditions.paused && last_step < Duration::from_secs(99), "{}", user.text());
     assert!(view.series.present().abs_diff(last_step) < Duration::from_millis(50), "{last_step:?}");
+}
+
+#[test]
+fn a_killed_process_stays_down_in_an_experiment_unless_that_spares_it() {
+    for (line, is_up) in [("what-if loss 0", false), ("what-if no crash", true)] {
+        let mut user = after(ClusterConfig::new(5), &["delay 10ms", "put x 1", "sleep 1s"], SMALL);
+        let failure = Some("refused".into());
+        report(&mut user, ClusterEvent::Reachability { replica: ReplicaId(4), failure });
+        user.meanwhile(&["put y 1", "sleep 1s", "loss 1", "put z 1", "sleep 1s"]);
+        user.press(":");
+        go(&mut user, line);
+        finish_jobs(&mut user);
+        assert_shows(&user, &["answers 3 3"]);
+        assert_eq!(user.view().replica(ReplicaId(4)).up, is_up, "{line}");
+    }
 }
