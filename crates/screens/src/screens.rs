@@ -436,7 +436,7 @@ impl Screens {
             Screen::Lesson => self.focus_on(PaneId::Trace),
             Screen::Metrics => self.focus_on(PaneId::Clients),
             Screen::Overview | Screen::Store | Screen::Debug | Screen::Faults | Screen::Checks => {
-                self.show(Screen::Overview, PaneId::Trace)
+                self.show(Screen::Overview, PaneId::Trace);
             }
         }
     }

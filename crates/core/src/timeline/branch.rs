@@ -27,6 +27,8 @@ pub struct Branch {
     pub name: String,
     /// The parent branch, and how many steps the two share. None for the run itself.
     pub fork: Option<(BranchId, u64)>,
+    /// The branch from which it was made. That is not its parent if the fork lies before all own steps of that one.
+    pub(super) origin: Option<BranchId>,
     /// The steps after the fork.
     pub(super) steps: Vec<ReplayStep>,
     /// The same steps with their effects, if these are inferred: no replay could compute them.
@@ -81,7 +83,16 @@ impl fmt::Display for Ended {
 impl Branch {
     pub(super) fn new(name: String, fork: Option<(BranchId, u64)>) -> Self {
         let (steps, settings, silent) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
-        Self { name, fork, steps, inferred: Vec::new(), settings, ended: None, silent }
+        Self {
+            name,
+            fork,
+            origin: None,
+            steps,
+            inferred: Vec::new(),
+            settings,
+            ended: None,
+            silent,
+        }
     }
 
     /// Returns how many steps the branch shares with its parent.

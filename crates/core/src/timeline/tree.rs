@@ -91,6 +91,13 @@ impl RunTree {
         self.branches.get(&id)
     }
 
+    /// Returns the branch from which another one was made, or its parent if that was deleted.
+    pub fn origin(&self, id: BranchId) -> Option<BranchId> {
+        let branch = self.get(id)?;
+        let origin = branch.origin.filter(|origin| self.get(*origin).is_some());
+        origin.or(branch.fork.map(|(parent, _)| parent))
+    }
+
     /// Returns the run itself.
     pub fn main(&self) -> &Branch {
         &self.branches[&BranchId::MAIN]
@@ -214,6 +221,7 @@ impl RunTree {
             fork.0 = origin.0;
         }
         let mut branch = Branch::new(name, Some(fork));
+        branch.origin = Some(from);
         // Later changes of the parent's settings at this position do not apply to the branch.
         branch.settings_at_end().conditions = Some(conditions.clone());
         self.branches.insert(id, branch);

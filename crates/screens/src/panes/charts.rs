@@ -19,6 +19,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Block;
 
+use crate::cells::area::SizeClass;
 use crate::command::action::{Action, ScreenAction};
 use crate::command::ids::PaneId;
 use crate::command::keys::KeyContext;
@@ -141,8 +142,9 @@ fn render_bottom(frame: &mut Frame, areas: &Areas, place: Placement, cx: &DrawCo
     let theme = cx.theme();
     let mut edge = areas.bottom;
     if areas.work.is_empty() {
-        let label =
-            if cx.view().conditions.topology.is_some() { "sites, numbers" } else { "numbers" };
+        let lacks_sites =
+            place.size == SizeClass::Compact && cx.view().conditions.topology.is_some();
+        let label = if lacks_sites { "sites, numbers" } else { "numbers" };
         let numbers = cx.offer_in_pane(place.focused, ScreenAction::FocusNext, label);
         edge = caption(frame, edge, [Line::styled(numbers.text(), theme.dim()).right_aligned()]);
         offers::mark(frame, areas.bottom, [numbers], cx);

@@ -22,9 +22,8 @@ pub(in crate::model) fn compare_branches(
 ) -> Result<(), String> {
     let (here, _) = cx.timeline.position();
     let run_tree = &mut cx.timeline.run_tree;
-    let fork = run_tree.get(here).and_then(|branch| branch.fork).map(|(from, _)| from);
     let none = "main has no parent branch; name a branch to compare it with".to_owned();
-    let one = one.map_or(fork.ok_or(none), |name| run_tree.named(name))?;
+    let one = one.map_or(run_tree.origin(here).ok_or(none), |name| run_tree.named(name))?;
     let other = other.map_or(Ok(here), |name| run_tree.named(name))?;
     if one == other {
         return Err("a branch cannot be compared with itself; name another one".to_owned());

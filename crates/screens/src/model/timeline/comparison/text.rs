@@ -120,7 +120,10 @@ pub(super) fn clients(
 fn request_name(changed: &ChangedRequest) -> String {
     let command = &changed.requests[0].command;
     let operation = text::cut(&text::abridged(&command.operation).to_string(), COMMAND_COLUMNS_MAX);
-    format!("{operation} ({})", text::cut(&command.request.to_string(), COMMAND_COLUMNS_MAX))
+    let request = command.request.to_string();
+    // The number tells requests apart, and the client may have a long name.
+    let (client, number) = request.rsplit_once('#').unwrap_or((&request, ""));
+    format!("{operation} ({}#{number})", text::cut(client, CLIENT_COLUMNS_MAX))
 }
 
 fn wait(changed: &ChangedRequest, side: usize) -> String {
@@ -174,3 +177,4 @@ fn entries(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<St
 const INSTANCES_MAX: usize = 10;
 
 const COMMAND_COLUMNS_MAX: usize = 16;
+const CLIENT_COLUMNS_MAX: usize = 6;

@@ -133,6 +133,17 @@ fn a_later_comparison_covers_the_span_that_both_branches_have() {
 }
 
 #[test]
+fn a_second_experiment_is_compared_with_the_first() {
+    let lines = ["delay 10ms", "put y 1", "sleep 1s", "crash R1", "put x 1", "sleep 1s"];
+    let mut user = after(ClusterConfig::new(5), &lines, SMALL);
+    user.press(":");
+    go(&mut user, "what-if no crash; what-if delay 5ms");
+    assert_shows(&user, &["what-if delay 5ms, on top of alt1", "answer p99 20ms 10ms"]);
+    go(&mut user, "compare");
+    assert_shows(&user, &["compare alt1 alt2", "answer p99 20ms 10ms"]);
+}
+
+#[test]
 fn a_pipe_has_the_tail_and_the_experiment() {
     let mut user = pipe();
     user.enter("delay 10ms; loss 100 R0 R1; put x 1; put y 1 @R2");
