@@ -189,6 +189,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "pane" => after.focused() != before.focused(),
         "full" => after.app.screens().zoomed,
         "observer" => new.selection.observer != old.selection.observer,
+        "requests" => after.rows_of(PaneId::Clients).is_some(),
         "numbers" => after.rows_of(PaneId::Metrics).is_some(),
         "sites, numbers" => after.rows_of(PaneId::Sites).is_some(),
         "follow" => {

@@ -46,9 +46,9 @@ struct TimedRun {
 
 impl TimedRun {
     fn new(replicas: usize) -> Self {
-        let mut user = User::with(ScriptedCluster::new(replicas), (160, 70));
+        let mut user = User::with(ScriptedCluster::new(replicas), (240, 70));
         user.cluster.settles = false;
-        user.press("4");
+        user.press("4 f");
         let mut cluster = SimulatedCluster::new(ClusterConfig::new(replicas));
         cluster.record_events();
         Self {
