@@ -273,7 +273,10 @@ pub(crate) fn event(line: &BegunLine) -> Vec<String> {
 }
 
 pub(crate) fn goal(line: &BegunLine) -> Vec<String> {
-    [event(line), words(["violation", "noop", "phase(R0.0)=noop"])].concat()
+    let mut terms = event(line);
+    // A search chooses the order of the steps, and not their times.
+    terms.retain(|term| term != "answer>");
+    [terms, words(["violation", "noop", "phase(R0.0)=noop"])].concat()
 }
 
 pub(crate) fn what_if(line: &BegunLine) -> Vec<String> {
